@@ -1,13 +1,13 @@
 using System.Globalization;
 using Dcp.SystemTests.Cockroach;
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.Measurements;
 
 /// <summary>
 /// Measures client errors during a rolling restart and after a node dies, and the time until connections are balanced
-/// again, for dcp and PgBouncer. Uses the system tests' stand-in, which is not CockroachDB. xUnit only runs the cases:
+/// again, for dcp and PgBouncer. Uses the system tests' fake, which is not CockroachDB. xUnit only runs the cases:
 /// they print results and assert nothing.
 /// </summary>
 public sealed class NodeRestarts(ITestOutputHelper output)
@@ -17,7 +17,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     private const int Clients = 120;
 
     /// <summary>The largest difference of the nodes' shares that counts as even, as a part of the largest.</summary>
-    private const double Even = 0.2;
+    private const double BalanceTolerance = 0.2;
 
     private const int Rounds = 5;
 
@@ -27,11 +27,13 @@ public sealed class NodeRestarts(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public Task Rolling_restart_as_CockroachDB_advises(bool isDcp, int round) => RollAsync(isDcp, 8, round);
+    public Task Rolling_restart_as_CockroachDB_advises(bool isDcp, int round) =>
+        RunRollingRestartAsync(isDcp, 8, round);
 
     [Theory]
     [MemberData(nameof(Runs))]
-    public Task Rolling_restart_without_an_announcement(bool isDcp, int round) => RollAsync(isDcp, 0, round);
+    public Task Rolling_restart_without_an_announcement(bool isDcp, int round) =>
+        RunRollingRestartAsync(isDcp, 0, round);
 
     /// <summary>Each client has a session of its own: dcp moves it, with PgBouncer it ends.</summary>
     [Theory]
@@ -39,7 +41,8 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     [InlineData(true, 2)]
     [InlineData(true, 3)]
     [InlineData(false, 1)]
-    public Task Rolling_restart_in_session_pooling(bool isDcp, int round) => RollAsync(isDcp, 8, round, "session");
+    public Task Rolling_restart_in_session_pooling(bool isDcp, int round) =>
+        RunRollingRestartAsync(isDcp, 8, round, "session");
 
     /// <summary>Two nodes under load, and a third one that the cluster lists from some moment on.</summary>
     [Theory]
@@ -49,29 +52,29 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     public async Task A_node_joins(int round)
     {
         await using var postgres = await PostgresServer.StartAsync();
-        using StandInCluster cluster = new(postgres.Port, new StandInOptions { Nodes = 2 });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 2 });
         PoolerConfig config = new();
         config.Databases["app"] =
             $"{cluster.Entry} node_list=cluster node_list_inter=1s check_user={Users.Trust} "
             + $"pool_size={PoolSize} min_pool_size={PoolSize}";
         config.Settings["max_client_conn"] = "1000";
-        await StandInRegistry.PublishAsync(postgres, "app", cluster);
+        await FakeGossipNodes.PublishAsync(postgres, "app", cluster);
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var load = await NodeLoad.StartAsync(pooler, Clients);
-        await UntilEvenAsync(cluster);
-        cluster.Join();
-        await StandInRegistry.PublishAsync(postgres, "app", cluster);
-        var share = await UntilEvenAsync(cluster);
+        await WaitUntilBalancedAsync(cluster);
+        cluster.AddNode();
+        await FakeGossipNodes.PublishAsync(postgres, "app", cluster);
+        var share = await WaitUntilBalancedAsync(cluster);
         await load.StopAsync();
-        output.WriteLine($"node joined: round {round}: {Figures(load)}; even after {share}");
+        output.WriteLine($"node joined: round {round}: {FormatStats(load)}; even after {share}");
     }
 
-    private async Task RollAsync(bool isDcp, int initialWait, int round, string mode = "transaction")
+    private async Task RunRollingRestartAsync(bool isDcp, int initialWait, int round, string mode = "transaction")
     {
         await using var postgres = await PostgresServer.StartAsync();
-        using StandInCluster cluster = new(
+        using FakeCluster cluster = new(
             postgres.Port,
-            new StandInOptions { Nodes = Nodes, InitialWait = TimeSpan.FromSeconds(initialWait) }
+            new FakeClusterOptions { Nodes = Nodes, InitialWait = TimeSpan.FromSeconds(initialWait) }
         );
         await using var pooler = await StartAsync(cluster, isDcp, mode);
         await using var load = await NodeLoad.StartAsync(pooler, Clients);
@@ -81,13 +84,13 @@ public sealed class NodeRestarts(ITestOutputHelper output)
             await node.StopAsync();
             await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
             node.Start();
-            shares.Add(await UntilEvenAsync(cluster));
+            shares.Add(await WaitUntilBalancedAsync(cluster));
         }
 
         await load.StopAsync();
         output.WriteLine(
             $"rolling restart: {Name(isDcp)}, {mode} pooling, initial_wait {initialWait} s, "
-                + $"round {round}: {Figures(load)}; even again after {string.Join(", ", shares)}"
+                + $"round {round}: {FormatStats(load)}; even again after {string.Join(", ", shares)}"
         );
     }
 
@@ -96,27 +99,27 @@ public sealed class NodeRestarts(ITestOutputHelper output)
     public async Task A_node_is_killed(bool isDcp, int round)
     {
         await using var postgres = await PostgresServer.StartAsync();
-        using StandInCluster cluster = new(postgres.Port, new StandInOptions { Nodes = Nodes });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = Nodes });
         await using var pooler = await StartAsync(cluster, isDcp);
         await using var load = await NodeLoad.StartAsync(pooler, Clients);
-        await UntilEvenAsync(cluster);
+        await WaitUntilBalancedAsync(cluster);
         var held = cluster.Nodes[1].Connections;
         var before = load.Errors.Count;
         var inUse = cluster.Nodes[1].Kill();
         await Task.Delay(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
         var failed = load.Errors.Count - before;
         cluster.Nodes[1].Start();
-        var share = await UntilEvenAsync(cluster);
+        var share = await WaitUntilBalancedAsync(cluster);
         await load.StopAsync();
         output.WriteLine(
             $"node killed: {Name(isDcp)}, round {round}: {held} connections on it, {inUse} in use, "
-                + $"{failed} errors; in all {Figures(load)}; even again after {share}"
+                + $"{failed} errors; in all {FormatStats(load)}; even again after {share}"
         );
     }
 
     private static string Name(bool isDcp) => isDcp ? "dcp" : "PgBouncer";
 
-    private static Task<PoolerProcess> StartAsync(StandInCluster cluster, bool isDcp, string mode = "transaction")
+    private static Task<PoolerProcess> StartAsync(FakeCluster cluster, bool isDcp, string mode = "transaction")
     {
         // In session pooling every client needs one.
         var size = mode == "session" ? Clients + Clients / 4 : PoolSize;
@@ -129,7 +132,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         return isDcp ? DcpProcess.StartAsync(config) : PgBouncerProcess.StartAsync(config);
     }
 
-    private static string Figures(NodeLoad load)
+    private static string FormatStats(NodeLoad load)
     {
         var codes = string.Join(
             ", ",
@@ -139,21 +142,21 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         );
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{load.Done} transactions, {load.Errors.Count} errors{(codes.Length > 0 ? $" ({codes})" : "")}"
+            $"{load.CompletedCount} transactions, {load.Errors.Count} errors{(codes.Length > 0 ? $" ({codes})" : "")}"
         );
     }
 
     /// <summary>Time until the nodes' shares differ by less than a fifth; waits for 20 seconds at most.</summary>
-    private static async Task<string> UntilEvenAsync(StandInCluster cluster)
+    private static async Task<string> WaitUntilBalancedAsync(FakeCluster cluster)
     {
-        var began = TimeProvider.System.GetTimestamp();
-        while (TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(20))
+        var startedAt = TimeProvider.System.GetTimestamp();
+        while (TimeProvider.System.GetElapsedTime(startedAt) < TimeSpan.FromSeconds(20))
         {
             int[] shares = [.. cluster.Nodes.Select(node => node.Connections)];
-            if (shares.Sum() > 0 && shares.Max() - shares.Min() < Even * shares.Max())
+            if (shares.Sum() > 0 && shares.Max() - shares.Min() < BalanceTolerance * shares.Max())
                 return string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{TimeProvider.System.GetElapsedTime(began).TotalSeconds:0.0} s ({string.Join('/', shares)})"
+                    $"{TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds:0.0} s ({string.Join('/', shares)})"
                 );
             await Task.Delay(50, TestContext.Current.CancellationToken);
         }

@@ -14,16 +14,16 @@ internal static class CommandLine
     /// <returns>The exit code.</returns>
     internal static async Task<int> RunAsync(string[] args, Func<Command[]> tools)
     {
-        args = UrlWords.Hide(args);
-        var variables = EnvironmentVariables.OfProcess();
-        if (OwnName.Is(IsReadyCommand.Name))
+        args = UrlArguments.MoveToEnvironment(args);
+        var variables = EnvironmentVariables.FromProcess();
+        if (ProgramName.Is(IsReadyCommand.Name))
             return await new IsReadyCommand(variables).RunAsync(args, Console.Out, Console.Error);
 
-        var afterName = PgBouncerCommand.AfterName(args, variables);
-        if (afterName is not null || PgBouncerCommand.IsFor(args))
+        var pgBouncerArgs = PgBouncerCommand.GetArgumentsAfterName(args, variables);
+        if (pgBouncerArgs is not null || PgBouncerCommand.Accepts(args))
         {
-            var code = await InvokeAsync(PgBouncerCommand.Create(variables), afterName ?? args, isPgBouncer: true);
-            return PgBouncerCommand.ExitCodeOf(code);
+            var code = await InvokeAsync(PgBouncerCommand.Create(variables), pgBouncerArgs ?? args, isPgBouncer: true);
+            return PgBouncerCommand.MapExitCode(code);
         }
 
         var root = DcpCommand.Create(tools(), variables);
@@ -31,15 +31,15 @@ internal static class CommandLine
         if (HelpTopic.Find(root, args) is not { Count: > 0 } topic)
             return await InvokeAsync(root, args, isPgBouncer: false);
         await HelpTopic.ShowAsync(topic);
-        return topic is [PageBlock.Missing] ? ExitCode.BadUsage : ExitCode.Done;
+        return topic is [PageBlock.Missing] ? ExitCode.BadUsage : ExitCode.Success;
     }
 
     private static async Task<int> InvokeAsync(RootCommand root, string[] args, bool isPgBouncer)
     {
-        var parsed = root.Parse(args is ["help", .. var about] ? [.. about, "--help"] : args);
+        var parsed = root.Parse(args is ["help", .. var helpArgs] ? [.. helpArgs, "--help"] : args);
         if (
-            UsageErrors.MistypedOption(parsed) is not null
-            || (parsed.Action is ParseErrorAction && !UsageErrors.AskForHelp(parsed))
+            UsageErrors.FindMistypedOption(parsed) is not null
+            || (parsed.Action is ParseErrorAction && !UsageErrors.ShouldShowHelp(parsed))
         )
         {
             await Console.Error.WriteAsync(UsageErrors.Describe(parsed));
@@ -47,7 +47,7 @@ internal static class CommandLine
         }
 
         if (isPgBouncer || parsed.CommandResult.Command.Name is ServeCommand.Name or SuperviseCommand.Name)
-            IgnoredSignals.Heed();
+            IgnoredSignals.Restore();
 
         // No timeout after a signal: each command shuts down in its own way.
         var code = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });

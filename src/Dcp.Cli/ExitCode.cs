@@ -3,7 +3,7 @@ namespace Dcp.Cli;
 /// <summary>The exit codes of all verbs.</summary>
 internal static class ExitCode
 {
-    internal const int Done = 0;
+    internal const int Success = 0;
 
     /// <summary>
     /// The input or configuration is invalid; stderr has the error, its position and the allowed values.
@@ -14,7 +14,7 @@ internal static class ExitCode
     internal const int BadUsage = 2;
 
     /// <summary>A required database, service or privilege has failed or is missing.</summary>
-    internal const int OutsideFailed = 3;
+    internal const int ExternalFailure = 3;
 
     /// <summary>A check or drill has found a violation.</summary>
     internal const int Violation = 4;

@@ -4,35 +4,35 @@ namespace Dcp.Cli;
 
 /// <summary>
 /// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that a verb can end its work and print its
-/// results. A second one ends the program at once, except within <see cref="Echo"/>: <c>timeout</c> signals its child
-/// and then the whole process group, and so does a shell whose terminal is closed.
+/// results. A second one ends the program at once, except within <see cref="DuplicateWindow"/>: <c>timeout</c> signals
+/// its child and then the whole process group, and so does a shell whose terminal is closed.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
     /// <summary>Shorter than the time that a person needs to press Ctrl-C again.</summary>
-    internal static readonly TimeSpan Echo = TimeSpan.FromMilliseconds(150);
+    internal static readonly TimeSpan DuplicateWindow = TimeSpan.FromMilliseconds(150);
 
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _source = new();
     private readonly PosixSignalRegistration[] _registrations;
     private readonly Lock _lock = new();
     private int _signal;
-    private long _at;
+    private long _signaledAt;
 
     internal Interruption(TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
         _registrations =
         [
-            PosixSignalRegistration.Create(PosixSignal.SIGINT, c => Interrupt(c, 2)),
-            PosixSignalRegistration.Create(PosixSignal.SIGTERM, c => Interrupt(c, 15)),
-            PosixSignalRegistration.Create(PosixSignal.SIGHUP, c => Interrupt(c, 1)),
+            PosixSignalRegistration.Create(PosixSignal.SIGINT, c => OnSignal(c, 2)),
+            PosixSignalRegistration.Create(PosixSignal.SIGTERM, c => OnSignal(c, 15)),
+            PosixSignalRegistration.Create(PosixSignal.SIGHUP, c => OnSignal(c, 1)),
         ];
     }
 
     internal CancellationToken Token => _source.Token;
 
-    internal bool Happened => _source.IsCancellationRequested;
+    internal bool IsInterrupted => _source.IsCancellationRequested;
 
     /// <summary>The exit code that shells expect after a signal: 128 plus its number.</summary>
     internal int ExitCode => 128 + Volatile.Read(ref _signal);
@@ -45,17 +45,17 @@ internal sealed class Interruption : IDisposable
     }
 
     /// <summary>Handles a signal. Any thread; <c>Cancel</c> of the context keeps the program running.</summary>
-    internal void Interrupt(PosixSignalContext context, int signal)
+    internal void OnSignal(PosixSignalContext context, int signal)
     {
         lock (_lock)
         {
             if (_signal != 0)
             {
-                context.Cancel = _time.GetElapsedTime(_at) < Echo;
+                context.Cancel = _time.GetElapsedTime(_signaledAt) < DuplicateWindow;
                 return;
             }
 
-            (_signal, _at) = (signal, _time.GetTimestamp());
+            (_signal, _signaledAt) = (signal, _time.GetTimestamp());
             context.Cancel = true;
         }
 

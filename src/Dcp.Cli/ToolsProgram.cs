@@ -13,16 +13,16 @@ internal static partial class ToolsProgram
     private const string Package = "dcp-tools";
 
     /// <summary>Its path in the package, relative to the directory of this program.</summary>
-    private const string Place = "../libexec/dcp/dcp-tools";
+    private const string RelativePath = "../libexec/dcp/dcp-tools";
 
     private static readonly string[] s_verbs = ["bench", "demo", "lab", "report", "workload"];
 
     /// <summary>Commands that only name the other package.</summary>
-    internal static Command[] Placeholders() =>
+    internal static Command[] CreatePlaceholders() =>
         [.. s_verbs.Select(name => new Command(name, $"Requires the {Package} package."))];
 
     /// <summary>The verb of the complete program at the beginning of these words; null if there is none.</summary>
-    internal static string? VerbOf(ReadOnlySpan<string> words)
+    internal static string? FindVerb(ReadOnlySpan<string> words)
     {
         if (words is ["help", ..])
             words = words[1..];
@@ -33,9 +33,9 @@ internal static partial class ToolsProgram
     internal static bool IsOverview(ReadOnlySpan<string> words) => words is [] or ["help" or "--help" or "-h" or "-?"];
 
     /// <summary>Replaces this process with the complete program. Returns only if that is not installed.</summary>
-    internal static void Continue(string[] words)
+    internal static void Exec(string[] words)
     {
-        var program = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, Place));
+        var program = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, RelativePath));
         if (File.Exists(program))
             _ = Execute(program, ["dcp", .. words, null]);
     }
@@ -43,9 +43,9 @@ internal static partial class ToolsProgram
     /// <summary>Runs a verb of the complete program. Returns only if that is not installed.</summary>
     internal static int Run(string verb, string[] words, TextWriter errors)
     {
-        Continue(words);
+        Exec(words);
         errors.WriteLine($"dcp: 'dcp {verb}' requires the {Package} package, which is not installed");
-        return ExitCode.OutsideFailed;
+        return ExitCode.ExternalFailure;
     }
 
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]

@@ -6,7 +6,7 @@ namespace Dcp.Client;
 /// <summary>The reason why a connection could not be made, for people.</summary>
 public static class ConnectError
 {
-    public static string TextOf(SocketError error, EndPoint target) =>
+    public static string Describe(SocketError error, EndPoint target) =>
         error switch
         {
             SocketError.TimedOut => "timed out",

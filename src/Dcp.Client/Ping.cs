@@ -6,8 +6,8 @@ namespace Dcp.Client;
 /// <summary>Asks whether a server accepts logins, like libpq's PQping. It needs no password.</summary>
 public static class Ping
 {
-    /// <summary>The answers, with the exit codes of pg_isready.</summary>
-    public enum Answer
+    /// <summary>The responses, with the exit codes of pg_isready.</summary>
+    public enum Status
     {
         Accepting,
         Rejecting,
@@ -15,33 +15,33 @@ public static class Ping
     }
 
     /// <returns>The reason is empty if the server accepts logins.</returns>
-    public static async Task<(Answer Answer, string Reason)> AskAsync(SimpleQuerySettings settings, TimeSpan limit)
+    public static async Task<(Status Status, string Reason)> ProbeAsync(SimpleQuerySettings settings, TimeSpan timeout)
     {
-        using CancellationTokenSource patience = new(limit);
+        using CancellationTokenSource timeoutSource = new(timeout);
         try
         {
-            var stream = await SimpleQueryClient.OpenAsync(settings, patience.Token).ConfigureAwait(false);
+            var stream = await SimpleQueryClient.OpenAsync(settings, timeoutSource.Token).ConfigureAwait(false);
             using SimpleQueryClient client = new(settings, stream);
-            await client.SendStartupAsync(patience.Token).ConfigureAwait(false);
-            var (type, _) = await client.ReadLoginAsync(patience.Token).ConfigureAwait(false);
+            await client.SendStartupAsync(timeoutSource.Token).ConfigureAwait(false);
+            var (type, _) = await client.ReadLoginAsync(timeoutSource.Token).ConfigureAwait(false);
             return type is BackendCode.Authentication or BackendCode.NegotiateProtocolVersion
-                ? (Answer.Accepting, "")
-                : (Answer.None, "not a PostgreSQL response");
+                ? (Status.Accepting, "")
+                : (Status.None, "not a PostgreSQL response");
         }
-        catch (ServerErrorException refusal)
+        catch (ServerErrorException rejection)
         {
             // Any other error is about this user or database.
-            return refusal.SqlState == SqlState.CannotConnectNow
-                ? (Answer.Rejecting, refusal.Message)
-                : (Answer.Accepting, "");
+            return rejection.SqlState == SqlState.CannotConnectNow
+                ? (Status.Rejecting, rejection.Message)
+                : (Status.Accepting, "");
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            return (Answer.None, e.Message);
+            return (Status.None, e.Message);
         }
         catch (OperationCanceledException)
         {
-            return (Answer.None, $"no response within {limit.TotalSeconds} s");
+            return (Status.None, $"no response within {timeout.TotalSeconds} s");
         }
     }
 }

@@ -13,18 +13,18 @@ namespace Dcp.Client;
 public static class ScramChallenge
 {
     /// <summary>The codes of AuthenticationSASL and AuthenticationSASLContinue.</summary>
-    private const int Offer = 10,
-        Challenge = 11;
+    private const int SaslCode = 10,
+        SaslContinueCode = 11;
 
     /// <summary>The server-first-message of RFC 5802; null if the server does not ask for SCRAM.</summary>
     /// <exception cref="IOException">The server closes the connection, or speaks another protocol.</exception>
     /// <exception cref="ServerErrorException">The server refuses the user without asking for a password.</exception>
-    public static async Task<string?> AskAsync(SimpleQuerySettings settings, CancellationToken cancellation)
+    public static async Task<string?> FetchAsync(SimpleQuerySettings settings, CancellationToken cancellation)
     {
         var stream = await SimpleQueryClient.OpenAsync(settings, cancellation).ConfigureAwait(false);
         using SimpleQueryClient client = new(settings, stream);
         await client.SendStartupAsync(cancellation).ConfigureAwait(false);
-        var offer = await ReadAsync(Offer).ConfigureAwait(false);
+        var offer = await ReadAsync(SaslCode).ConfigureAwait(false);
         if (offer is null)
             return null;
         ArrayBufferWriter<byte> output = new();
@@ -32,18 +32,18 @@ public static class ScramChallenge
         if (login.Receive((byte)BackendCode.Authentication, offer, output) != LoginStep.Continue)
             return null;
         await stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
-        return await ReadAsync(Challenge).ConfigureAwait(false) is { } challenge
+        return await ReadAsync(SaslContinueCode).ConfigureAwait(false) is { } challenge
             ? Encoding.ASCII.GetString(challenge.AsSpan(sizeof(int)))
             : null;
 
         async Task<byte[]?> ReadAsync(int code)
         {
             var (type, body) = await client.ReadLoginAsync(cancellation).ConfigureAwait(false);
-            var isWanted =
+            var isExpected =
                 type == BackendCode.Authentication
                 && body.Length >= sizeof(int)
                 && BinaryPrimitives.ReadInt32BigEndian(body) == code;
-            return isWanted ? body : null;
+            return isExpected ? body : null;
         }
     }
 }

@@ -14,10 +14,10 @@ namespace Dcp.Client;
 /// </summary>
 public sealed class SimpleQueryClient : IDisposable
 {
-    private const int LargestMessage = 1 << 20;
+    private const int MaxMessageLength = 1 << 20;
 
     private readonly SimpleQuerySettings _settings;
-    private readonly MessageAssembler _messages = new(LargestMessage);
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly byte[] _chunk = new byte[16 * 1024];
     private readonly Stream _stream;
     private BackendLogin? _login;
@@ -64,10 +64,10 @@ public sealed class SimpleQueryClient : IDisposable
         }
     }
 
-    /// <exception cref="ServerErrorException">The answer is an error, or there was only an error before the
+    /// <exception cref="ServerErrorException">The response is an error, or there was only an error before the
     /// end.</exception>
     /// <exception cref="IOException">The connection was lost.</exception>
-    public async Task<SimpleAnswer> QueryAsync(string text, CancellationToken cancellation)
+    public async Task<SimpleQueryResult> QueryAsync(string text, CancellationToken cancellation)
     {
         ArrayBufferWriter<byte> output = new();
         FrontendMessages.WriteQuery(output, text);
@@ -103,12 +103,12 @@ public sealed class SimpleQueryClient : IDisposable
         }
 
         _isIdle = true;
-        return error is null ? new SimpleAnswer(columns, rows, tag, notices) : throw error;
+        return error is null ? new SimpleQueryResult(columns, rows, tag, notices) : throw error;
     }
 
     /// <summary>
-    /// Asks the server to cancel the running query, over a connection of its own. The query's answer shows whether that
-    /// has succeeded. May be called during the query.
+    /// Asks the server to cancel the running query, over a connection of its own. The query's response shows whether
+    /// that has succeeded. May be called during the query.
     /// </summary>
     public async Task CancelAsync(CancellationToken cancellation)
     {
@@ -122,16 +122,16 @@ public sealed class SimpleQueryClient : IDisposable
     /// <summary>
     /// Ends the client without a message. The stream stays open for its owner, who can continue with another protocol.
     /// </summary>
-    public void Release() => _messages.Dispose();
+    public void Detach() => _assembler.Dispose();
 
     /// <summary>
-    /// Sends Terminate if the last answer was complete, so that the server does not log a lost client.
+    /// Sends Terminate if the last response was complete, so that the server does not log a lost client.
     /// </summary>
     public void Dispose()
     {
         if (_isIdle)
             Terminate();
-        _messages.Dispose();
+        _assembler.Dispose();
         _stream.Dispose();
     }
 
@@ -170,7 +170,7 @@ public sealed class SimpleQueryClient : IDisposable
             when (e.SocketErrorCode == SocketError.AddressNotAvailable && endPoint is UnixDomainSocketEndPoint)
         {
             socket.Dispose();
-            throw new SocketException((int)e.SocketErrorCode, ConnectError.TextOf(e.SocketErrorCode, endPoint));
+            throw new SocketException((int)e.SocketErrorCode, ConnectError.Describe(e.SocketErrorCode, endPoint));
         }
         catch
         {
@@ -236,7 +236,12 @@ public sealed class SimpleQueryClient : IDisposable
 
     private bool TryRead(out (BackendCode Type, byte[] Body) message)
     {
-        var result = _messages.Next(_chunk.AsSpan(_start, _end - _start), out var consumed, out var type, out var body);
+        var result = _assembler.Next(
+            _chunk.AsSpan(_start, _end - _start),
+            out var consumed,
+            out var type,
+            out var body
+        );
         _start += consumed;
         message = ((BackendCode)type, body.ToArray());
         return result switch
@@ -266,6 +271,6 @@ public sealed class SimpleQueryClient : IDisposable
     {
         if (!DataRowMessage.TryParse(body, out var message))
             throw new IOException("malformed data row");
-        return message.ToTexts();
+        return message.ToStrings();
     }
 }

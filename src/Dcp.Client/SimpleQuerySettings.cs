@@ -23,10 +23,10 @@ public sealed record SimpleQuerySettings(
     public UserSecret? Secret { get; init; }
 
     /// <summary>The file with the password, if it is from one.</summary>
-    public string? PasswordFrom { get; init; }
+    public string? PasswordSource { get; init; }
 
     /// <summary>The name in messages.</summary>
-    public string Shown =>
+    public string DisplayName =>
         EndPoint switch
         {
             UnixDomainSocketEndPoint socket => socket.ToString().Replace('\0', '@'),
@@ -35,5 +35,6 @@ public sealed record SimpleQuerySettings(
         };
 
     /// <param name="path">An <c>@</c> at the beginning stands for an abstract socket.</param>
-    public static UnixDomainSocketEndPoint SocketOf(string path) => new(path.StartsWith('@') ? '\0' + path[1..] : path);
+    public static UnixDomainSocketEndPoint CreateUnixEndPoint(string path) =>
+        new(path.StartsWith('@') ? '\0' + path[1..] : path);
 }

@@ -19,7 +19,7 @@ internal sealed unsafe class Block
         SizeClass = sizeClass;
     }
 
-    /// <summary>Index of the pool's shelf, or -1 for a block too large to be kept.</summary>
+    /// <summary>Index of the pool's free list, or -1 for a block too large to be kept.</summary>
     internal int SizeClass { get; }
 
     internal byte* Address { get; }
@@ -32,15 +32,15 @@ internal sealed unsafe class Block
 
     internal int Length => End - Start;
 
-    internal int Room => _memory.Length - End;
+    internal int FreeLength => _memory.Length - End;
 
-    internal ReadOnlySpan<byte> Filled => _memory.AsSpan(Start, End - Start);
+    internal ReadOnlySpan<byte> WrittenSpan => _memory.AsSpan(Start, End - Start);
 
-    internal ReadOnlyMemory<byte> FilledAsMemory => _memory.AsMemory(Start, End - Start);
+    internal ReadOnlyMemory<byte> WrittenMemory => _memory.AsMemory(Start, End - Start);
 
-    internal Memory<byte> RoomAsMemory => _memory.AsMemory(End);
+    internal Memory<byte> FreeMemory => _memory.AsMemory(End);
 
-    internal Span<byte> RoomAsSpan => _memory.AsSpan(End);
+    internal Span<byte> FreeSpan => _memory.AsSpan(End);
 
     internal void Append(ReadOnlySpan<byte> bytes)
     {
@@ -48,7 +48,7 @@ internal sealed unsafe class Block
         End += bytes.Length;
     }
 
-    /// <summary>Moves the filled range to the front, so that all the room lies behind it.</summary>
+    /// <summary>Moves the filled range to the front, so that all free space follows it.</summary>
     internal void Compact()
     {
         if (Start == 0)

@@ -3,39 +3,39 @@ namespace Dcp.Net;
 /// <summary>
 /// One reactor's memory for waiting input and output. Not thread-safe: only the reactor's own thread rents and returns
 /// blocks. A block may be returned to another reactor's pool, if its connection has moved. So only the sum over all
-/// pools matters: <see cref="Rented"/> adds up to 0 when no connection holds a block.
+/// pools matters: <see cref="RentedCount"/> adds up to 0 when no connection holds a block.
 /// </summary>
 public sealed class BlockPool
 {
     /// <summary>By size. Small ones first, because nearly all messages are small.</summary>
-    private readonly Shelf[] _shelves =
+    private readonly FreeList[] _freeLists =
     [
-        new() { Size = 512, Most = 4096 },
-        new() { Size = 2 * 1024, Most = 2048 },
-        new() { Size = 8 * 1024, Most = 512 },
-        new() { Size = 32 * 1024, Most = 256 },
-        new() { Size = 128 * 1024, Most = 32 },
+        new() { Size = 512, MaxCount = 4096 },
+        new() { Size = 2 * 1024, MaxCount = 2048 },
+        new() { Size = 8 * 1024, MaxCount = 512 },
+        new() { Size = 32 * 1024, MaxCount = 256 },
+        new() { Size = 128 * 1024, MaxCount = 32 },
     ];
 
     /// <summary>The number of blocks out of the pool, minus those that came in from other pools.</summary>
-    public int Rented { get; private set; }
+    public int RentedCount { get; private set; }
 
     /// <summary>
-    /// A block with room for at least <paramref name="size"/> bytes. Beyond 128 KiB it has exactly that size, and is
+    /// A block with space for at least <paramref name="size"/> bytes. Beyond 128 KiB it has exactly that size, and is
     /// not kept.
     /// </summary>
     internal Block Rent(int size)
     {
-        Rented++;
-        for (var i = 0; i < _shelves.Length; i++)
+        RentedCount++;
+        for (var i = 0; i < _freeLists.Length; i++)
         {
-            ref var shelf = ref _shelves[i];
-            if (size > shelf.Size)
+            ref var freeList = ref _freeLists[i];
+            if (size > freeList.Size)
                 continue;
-            if (shelf.First is not { } block)
-                return new Block(shelf.Size, i);
-            shelf.First = block.Next;
-            shelf.Count--;
+            if (freeList.First is not { } block)
+                return new Block(freeList.Size, i);
+            freeList.First = block.Next;
+            freeList.Count--;
             block.Next = null;
             return block;
         }
@@ -45,24 +45,24 @@ public sealed class BlockPool
 
     internal void Return(Block block)
     {
-        Rented--;
+        RentedCount--;
         if (block.SizeClass < 0)
             return;
-        ref var shelf = ref _shelves[block.SizeClass];
-        if (shelf.Count == shelf.Most)
+        ref var freeList = ref _freeLists[block.SizeClass];
+        if (freeList.Count == freeList.MaxCount)
             return;
         block.Start = block.End = 0;
-        block.Next = shelf.First;
-        shelf.First = block;
-        shelf.Count++;
+        block.Next = freeList.First;
+        freeList.First = block;
+        freeList.Count++;
     }
 
     /// <summary>Free blocks of one size, as a chain: the last one returned is the next one rented.</summary>
-    private struct Shelf
+    private struct FreeList
     {
         internal Block? First;
         internal int Count;
         internal int Size;
-        internal int Most;
+        internal int MaxCount;
     }
 }

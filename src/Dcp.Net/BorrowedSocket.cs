@@ -1,4 +1,4 @@
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net;
 
@@ -9,19 +9,19 @@ namespace Dcp.Net;
 /// </summary>
 public sealed class BorrowedSocket(int descriptor) : IDisposable
 {
-    private int _copy = DescriptorChannel.Copy(descriptor);
+    private int _duplicate = DescriptorChannel.Duplicate(descriptor);
 
     /// <summary>Restores the setting, after dcp has stopped using the socket.</summary>
-    public void GiveBack()
+    public void RestoreBlockingMode()
     {
-        if (_copy >= 0)
-            Descriptors.SetBlocking(_copy, false);
+        if (_duplicate >= 0)
+            SocketDescriptor.SetBlocking(_duplicate, false);
     }
 
     public void Dispose()
     {
-        if (_copy >= 0)
-            _ = Libc.Close(_copy);
-        _copy = -1;
+        if (_duplicate >= 0)
+            _ = Libc.Close(_duplicate);
+        _duplicate = -1;
     }
 }

@@ -8,8 +8,8 @@ namespace Dcp.Net;
 public abstract partial class Connection
 {
     /// <summary>
-    /// Closes the connection. Queued output is still sent, for at most <see cref="Linger"/>; input is dropped, and the
-    /// owner is not called any more. Further calls have no effect.
+    /// Closes the connection. Queued output is still sent, for at most <see cref="LingerTimeout"/>; input is dropped,
+    /// and the owner is not called any more. Further calls have no effect.
     /// </summary>
     public void Close()
     {
@@ -22,7 +22,7 @@ public abstract partial class Connection
         if (_output.IsEmpty || Error != SocketError.Success)
             Finish();
         else
-            _lingering = Reactor.Schedule(Linger, Abort);
+            _lingerTimer = Reactor.Schedule(LingerTimeout, Abort);
     }
 
     /// <summary>Closes the connection at once. Queued output is lost.</summary>
@@ -39,22 +39,22 @@ public abstract partial class Connection
     /// <summary>
     /// Breaks the connection as its peer could. The owner is called and has to close it. Queued output is lost.
     /// </summary>
-    public void Break()
+    public void MarkBroken()
     {
         if (IsClosed || Error != SocketError.Success)
             return;
         Error = SocketError.ConnectionAborted;
         DropOutput();
-        Tell();
+        NotifyOwner();
     }
 
     /// <summary>Handles the end of the peer's direction. Receiving is over.</summary>
     private protected void OnInputEnded()
     {
         InputEnded = true;
-        Settle();
-        _receive = ReceiveState.Off;
-        Tell();
+        ApplySendError();
+        _receiveState = ReceiveState.Off;
+        NotifyOwner();
     }
 
     /// <summary>
@@ -66,58 +66,58 @@ public abstract partial class Connection
         if (sending)
             _sending = false;
         else
-            _receive = ReceiveState.Off;
-        if (sending && _receive == ReceiveState.On && _move is null && ReadsAfterWriteFailure && IsAlive)
+            _receiveState = ReceiveState.Off;
+        if (sending && _receiveState == ReceiveState.On && _pendingMove is null && ReadsAfterWriteFailure && IsAlive)
         {
             // A peer that has closed accepts no more data, but may have sent the reason before.
             _sendError = error;
             DropOutput();
-            _lingering = Reactor.Schedule(LastWords, LastWordsOver);
+            _lingerTimer = Reactor.Schedule(FinalReadTimeout, OnFinalReadTimeout);
             return;
         }
 
-        var first = Error == SocketError.Success;
-        Settle();
+        var isFirstError = Error == SocketError.Success;
+        ApplySendError();
         if (Error == SocketError.Success)
             Error = error;
         DropOutput();
         if (IsClosed)
             Finish();
-        else if (first)
-            Tell();
+        else if (isFirstError)
+            NotifyOwner();
     }
 
     /// <summary>Stops waiting for the last data of a peer to which sending has failed.</summary>
-    private void LastWordsOver()
+    private void OnFinalReadTimeout()
     {
         if (_sendError == SocketError.Success || !IsAlive)
             return;
-        Settle();
-        Tell();
+        ApplySendError();
+        NotifyOwner();
     }
 
-    private void Settle()
+    private void ApplySendError()
     {
         if (_sendError == SocketError.Success)
             return;
         if (Error == SocketError.Success)
             Error = _sendError;
         _sendError = SocketError.Success;
-        _lingering?.Cancel();
+        _lingerTimer?.Cancel();
     }
 
     /// <summary>
     /// Runs code that only concerns this connection. An exception is a bug, which ends this connection and no other.
     /// </summary>
-    internal void Contain(Action<Connection> code)
+    internal void RunGuarded(Action<Connection> action)
     {
         try
         {
-            code(this);
+            action(this);
         }
         catch (Exception exception)
         {
-            BreakBy(exception);
+            FailWithException(exception);
         }
     }
 
@@ -125,11 +125,11 @@ public abstract partial class Connection
     /// Reports the failure to the owner, so that it can free its resources. If the owner fails again, it is not called
     /// any more.
     /// </summary>
-    private void BreakBy(Exception exception)
+    private void FailWithException(Exception exception)
     {
-        Reactor.Failed?.Invoke(this, exception);
+        Reactor.ExceptionHandler?.Invoke(this, exception);
         if (Owner is not null && Error == SocketError.Success)
-            Break();
+            MarkBroken();
         else
             Abort();
     }
@@ -147,7 +147,7 @@ public abstract partial class Connection
         if (_finished)
             return;
         _finished = true;
-        _lingering?.Cancel();
+        _lingerTimer?.Cancel();
         DropOutput();
         Release();
     }

@@ -9,13 +9,13 @@ namespace Dcp.Net;
 /// </content>
 public abstract partial class Connection
 {
-    private ReceiveState _receive;
+    private ReceiveState _receiveState;
     private bool _sending;
     private bool _sendQueued;
-    private bool _shutdownWanted;
+    private bool _shutdownRequested;
     private bool _finished;
-    private ReactorTimer? _lingering;
-    private Move? _move;
+    private ReactorTimer? _lingerTimer;
+    private PendingMove? _pendingMove;
 
     /// <summary>The reason why sending has failed, while the peer's last data is still being received.</summary>
     private SocketError _sendError;
@@ -65,28 +65,28 @@ public abstract partial class Connection
     private protected abstract void Attach();
 
     /// <summary>
-    /// Leaves this reactor, then runs <paramref name="arrive"/> on the target. A connection on top of another one lets
-    /// that one move first.
+    /// Leaves this reactor, then runs <paramref name="onArrived"/> on the target. A connection on top of another one
+    /// lets that one move first.
     /// </summary>
-    private protected virtual void Transfer(Reactor target, Action arrive)
+    private protected virtual void Transfer(Reactor target, Action onArrived)
     {
         Detach();
-        target.Post(arrive);
+        target.Post(onArrived);
     }
 
     /// <summary>The number of bytes that were taken from the queue, but are waiting in a connection below.</summary>
-    private protected virtual long UnsentBelow => 0;
+    private protected virtual long InnerUnsentBytes => 0;
 
-    /// <summary>The send of <paramref name="underWay"/> bytes must be handled as soon as it ends.</summary>
-    private protected bool AwaitsSend(int underWay) =>
-        _output.Length > underWay || IsCongested || _shutdownWanted || IsClosed || _move is not null;
+    /// <summary>The send of <paramref name="inFlight"/> bytes must be handled as soon as it ends.</summary>
+    private protected bool NeedsSendCompletion(int inFlight) =>
+        _output.Length > inFlight || IsCongested || _shutdownRequested || IsClosed || _pendingMove is not null;
 
-    /// <summary>Starts to receive, when the connection is new or has room again.</summary>
-    internal void Receive()
+    /// <summary>Starts to receive, when the connection is new or has buffer space again.</summary>
+    internal void EnsureReceiving()
     {
-        if (_receive != ReceiveState.Off || !IsAlive)
+        if (_receiveState != ReceiveState.Off || !IsAlive)
             return;
-        _receive = ReceiveState.On;
+        _receiveState = ReceiveState.On;
         StartReceive();
     }
 
@@ -105,7 +105,7 @@ public abstract partial class Connection
     {
         if (IsClosed || Error != SocketError.Success)
             return;
-        _input.Open(data, length, Reactor.Blocks);
+        _input.OpenWindow(data, length, Reactor.Blocks);
         try
         {
             // Most owners are signals, and this call is direct.
@@ -116,30 +116,30 @@ public abstract partial class Connection
         }
         catch (Exception exception)
         {
-            BreakBy(exception);
+            FailWithException(exception);
         }
 
         Reactor.RunReady();
         _input.CloseWindow(Reactor.Blocks);
-        if (_receive == ReceiveState.On && _input.Length >= InputLimit)
-            Stop();
+        if (_receiveState == ReceiveState.On && _input.Length >= MaxUnreadBytes)
+            PauseReceiving();
     }
 
-    /// <summary>Receiving has stopped as asked.</summary>
+    /// <summary>Receiving has stopped as requested.</summary>
     private protected void OnReceiveStopped()
     {
-        _receive = ReceiveState.Off;
-        if (_move is not null)
-            Leave();
-        else if (_input.Length < InputLimit / 2)
-            Receive();
+        _receiveState = ReceiveState.Off;
+        if (_pendingMove is not null)
+            CompleteMove();
+        else if (_input.Length < MaxUnreadBytes / 2)
+            EnsureReceiving();
     }
 
     /// <summary>Notes that the kernel has accepted this many bytes of the block.</summary>
     private protected void OnSent(int count)
     {
         _sending = false;
-        _output.Sent(count, Reactor.Blocks);
+        _output.OnSent(count, Reactor.Blocks);
         if (!CanSend)
         {
             DropOutput();
@@ -152,63 +152,63 @@ public abstract partial class Connection
         }
         else
         {
-            if (_shutdownWanted)
+            if (_shutdownRequested)
                 ShutdownSend();
             if (IsClosed)
                 Finish();
         }
 
-        if (!IsCongested || _output.Length > LowWater)
+        if (!IsCongested || _output.Length > LowWaterMark)
             return;
         IsCongested = false;
-        Tell();
+        NotifyOwner();
     }
 
-    private void Tell()
+    private void NotifyOwner()
     {
-        if (_move is not null)
+        if (_pendingMove is not null)
         {
-            if (_receive == ReceiveState.Off && !_sending)
-                Leave();
+            if (_receiveState == ReceiveState.Off && !_sending)
+                CompleteMove();
             return;
         }
 
         if (IsClosed)
             return;
-        Contain(static self => self.Owner?.OnActivity(self));
+        RunGuarded(static self => self.Owner?.OnActivity(self));
         Reactor.RunReady();
     }
 
-    private void Stop()
+    private void PauseReceiving()
     {
-        _receive = ReceiveState.Stopping;
+        _receiveState = ReceiveState.Stopping;
         StopReceive();
     }
 
-    private void Leave()
+    private void CompleteMove()
     {
-        if (_giveAway is not null)
+        if (_onHandedOff is not null)
         {
-            LeaveProcess();
+            CompleteHandoff();
             return;
         }
 
-        var move = _move!;
-        _home = null;
+        var move = _pendingMove!;
+        _homeReactor = null;
         Transfer(move.Target, () =>
         {
-            _move = null;
+            _pendingMove = null;
             Reactor = move.Target;
-            _home = move.Target;
-            Reactor.Arrivals++;
+            _homeReactor = move.Target;
+            Reactor.MovedInCount++;
             Attach();
-            Receive();
-            move.Arrived(this);
+            EnsureReceiving();
+            move.OnArrived(this);
         });
     }
 
-    private sealed record Move(Reactor Target, Action<Connection> Arrived);
+    private sealed record PendingMove(Reactor Target, Action<Connection> OnArrived);
 
     /// <summary>For connections that leave the process, and do not arrive at another reactor.</summary>
-    private static readonly Move s_away = new(null!, _ => { });
+    private static readonly PendingMove s_handoff = new(null!, _ => { });
 }

@@ -9,9 +9,9 @@ namespace Dcp.Net;
 /// A byte stream in both directions that lives on one reactor. All members are for that reactor's thread.
 /// <para>
 /// The owner pulls input: <see cref="Input"/> shows the received bytes, and <see cref="Consume"/> removes them. The
-/// rest is kept. Once <see cref="InputLimit"/> bytes are waiting, receiving stops until the owner has consumed some, so
-/// a connection without a reader uses limited memory and slows down its peer. An idle connection has no buffer.
-/// </para>
+/// rest is kept. Once <see cref="MaxUnreadBytes"/> bytes are waiting, receiving stops until the owner has consumed
+/// some, so a connection without a reader uses limited memory and slows down its peer. An idle connection has no
+/// buffer. </para>
 /// <para>
 /// <see cref="Write"/> and the members of <see cref="IBufferWriter{T}"/> queue output, and <see cref="Flush"/> sends
 /// it. Writing never fails and never waits. A producer of output has to stop while <see cref="IsCongested"/>, and its
@@ -24,43 +24,45 @@ namespace Dcp.Net;
 public abstract partial class Connection : IBufferWriter<byte>
 {
     /// <summary>The number of unread bytes at which receiving stops.</summary>
-    public const int InputLimit = 64 * 1024;
+    public const int MaxUnreadBytes = 64 * 1024;
 
     /// <summary>The number of unsent bytes from which on a connection is congested.</summary>
-    public const int HighWater = 64 * 1024;
+    public const int HighWaterMark = 64 * 1024;
 
     /// <summary>The number of unsent bytes at which a congested connection is writable again.</summary>
-    public const int LowWater = 16 * 1024;
+    public const int LowWaterMark = 16 * 1024;
 
     /// <summary>Limit for the time that <see cref="Close"/> waits for a peer that does not read.</summary>
-    public static readonly TimeSpan Linger = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Limit for the time to wait for a peer's last data after sending has failed.</summary>
-    public static readonly TimeSpan LastWords = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan FinalReadTimeout = TimeSpan.FromSeconds(1);
 
     private InputBuffer _input;
     private OutputQueue _output;
-    private EndPoint? _spokenFor;
+    private EndPoint? _proxiedClient;
 
     /// <summary>
     /// The reactor that may use the connection; null while it moves to another one. Only the reactor that it leaves
     /// sets this to null, so that none takes a connection that has left for its own.
     /// </summary>
-    private volatile Reactor? _home;
+    private volatile Reactor? _homeReactor;
 
-    private protected Connection(Reactor reactor) => Reactor = _home = reactor;
+    private protected Connection(Reactor reactor) => Reactor = _homeReactor = reactor;
 
     /// <summary>The connection's reactor, which only <see cref="MoveTo"/> changes.</summary>
     public Reactor Reactor { get; private set; }
 
     /// <summary>The connection lives on the current thread's reactor. Any thread.</summary>
-    public bool IsHere => _home is { IsCurrent: true };
+    public bool IsOnCurrentReactor => _homeReactor is { IsCurrent: true };
 
-    /// <summary>Called after events, but not when it is set: a new owner has to look at the state itself.</summary>
+    /// <summary>Called after events, but not when it is set: a new owner has to check the state itself.</summary>
     public IConnectionOwner? Owner { get; set; }
 
-    /// <summary>The address of the socket's peer, or of the client behind it (<see cref="SpeaksFor"/>).</summary>
-    public EndPoint? RemoteEndPoint => _spokenFor ?? PeerEndPoint;
+    /// <summary>
+    /// The address of the socket's peer, or of the client behind it (<see cref="SetProxiedClient"/>).
+    /// </summary>
+    public EndPoint? RemoteEndPoint => _proxiedClient ?? PeerEndPoint;
 
     public abstract EndPoint? LocalEndPoint { get; }
 
@@ -86,7 +88,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     public bool IsAlive => !InputEnded && Error == SocketError.Success && !IsClosed;
 
     /// <summary>The number of queued bytes that the kernel has not accepted yet.</summary>
-    public long Unsent => _output.Length + UnsentBelow;
+    public long UnsentBytes => _output.Length + InnerUnsentBytes;
 
     /// <summary>Output is waiting for a slow reader. Produce no more until the owner is called.</summary>
     public bool IsCongested { get; private set; }
@@ -94,18 +96,18 @@ public abstract partial class Connection : IBufferWriter<byte>
     private protected abstract EndPoint? PeerEndPoint { get; }
 
     /// <summary>The socket's peer is a load balancer that forwards the bytes of this client.</summary>
-    public void SpeaksFor(EndPoint client) => _spokenFor = client;
+    public void SetProxiedClient(EndPoint client) => _proxiedClient = client;
 
     /// <summary>Removes <paramref name="count"/> bytes from the front of <see cref="Input"/>.</summary>
     public void Consume(int count)
     {
         _input.Consume(count, Reactor.Blocks);
-        if (_receive == ReceiveState.Off && _input.Length < InputLimit / 2)
-            Receive();
+        if (_receiveState == ReceiveState.Off && _input.Length < MaxUnreadBytes / 2)
+            EnsureReceiving();
     }
 
     /// <summary>Puts bytes in front of <see cref="Input"/>, as if they had just arrived. They are copied.</summary>
-    public void PutBack(ReadOnlySpan<byte> bytes) => _input.PutBack(bytes, Reactor.Blocks);
+    public void PrependInput(ReadOnlySpan<byte> bytes) => _input.Prepend(bytes, Reactor.Blocks);
 
     /// <summary>Queues bytes; <see cref="Flush"/> sends them. On a broken connection they are dropped.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
@@ -113,20 +115,20 @@ public abstract partial class Connection : IBufferWriter<byte>
         if (!CanSend)
             return;
         _output.Write(bytes, Reactor.Blocks);
-        if (_output.Length >= HighWater)
+        if (_output.Length >= HighWaterMark)
             IsCongested = true;
     }
 
-    public Span<byte> GetSpan(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.Blocks).RoomAsSpan;
+    public Span<byte> GetSpan(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.Blocks).FreeSpan;
 
-    public Memory<byte> GetMemory(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.Blocks).RoomAsMemory;
+    public Memory<byte> GetMemory(int sizeHint = 0) => _output.GetBlock(sizeHint, Reactor.Blocks).FreeMemory;
 
     public void Advance(int count)
     {
         _output.Advance(count);
         if (!CanSend)
             DropOutput();
-        else if (_output.Length >= HighWater)
+        else if (_output.Length >= HighWaterMark)
             IsCongested = true;
     }
 
@@ -144,9 +146,9 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// </summary>
     public void ShutdownOutput()
     {
-        if (_shutdownWanted)
+        if (_shutdownRequested)
             return;
-        _shutdownWanted = true;
+        _shutdownRequested = true;
         Flush();
         if (_output.IsEmpty && CanSend)
             ShutdownSend();
@@ -159,7 +161,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     public void Post(Action work) =>
         Reactor.Post(() =>
         {
-            if (IsHere)
+            if (IsOnCurrentReactor)
                 work();
             else
                 Post(work);
@@ -167,18 +169,18 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     /// <summary>
     /// Moves the connection to another reactor. It must have no unsent output. From this call on, it must not be used
-    /// until <paramref name="arrived"/> is called on <paramref name="target"/>. Data, an end or a failure in the
+    /// until <paramref name="onArrived"/> is called on <paramref name="target"/>. Data, an end or a failure in the
     /// meantime is found there.
     /// </summary>
-    public void MoveTo(Reactor target, Action<Connection> arrived)
+    public void MoveTo(Reactor target, Action<Connection> onArrived)
     {
-        Debug.Assert(Unsent == 0 && !_sending && !IsClosed, "only a quiet connection can move");
-        Settle();
+        Debug.Assert(UnsentBytes == 0 && !_sending && !IsClosed, "only a quiet connection can move");
+        ApplySendError();
         Owner = null;
-        _move = new Move(target, arrived);
-        if (_receive == ReceiveState.On)
-            Stop();
-        else if (_receive == ReceiveState.Off)
-            Leave();
+        _pendingMove = new PendingMove(target, onArrived);
+        if (_receiveState == ReceiveState.On)
+            PauseReceiving();
+        else if (_receiveState == ReceiveState.Off)
+            CompleteMove();
     }
 }

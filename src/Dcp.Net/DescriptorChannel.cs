@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net;
 
@@ -11,27 +11,27 @@ namespace Dcp.Net;
 public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
 {
     /// <summary>Limit of descriptors in one message.</summary>
-    public const int MostAtOnce = 8;
+    public const int MaxDescriptorsPerMessage = 8;
 
-    private const int Rights = 1;
-    private const int CloseOnReceive = 0x40000000;
-    private const int Truncated = 0x8;
+    private const int ScmRights = 1;
+    private const int MessageCloseOnExec = 0x40000000;
+    private const int ControlTruncated = 0x8;
     private const int ShutdownBoth = 2;
     private const int TooManyReferences = 109;
     private const int DuplicateCloseOnExec = 1030;
-    private const int MostRetries = 10_000;
+    private const int MaxRetries = 10_000;
     private const int HeaderSize = 16;
-    private const int ControlSize = HeaderSize + (MostAtOnce * sizeof(int));
+    private const int ControlSize = HeaderSize + (MaxDescriptorsPerMessage * sizeof(int));
 
-    private int _descriptor = Prepared(descriptor);
+    private int _descriptor = MakeBlocking(descriptor);
 
     /// <summary>A channel over the connection of <paramref name="socket"/>, which cannot be used afterwards.</summary>
-    public static DescriptorChannel Of(Socket socket) => new(SocketFactory.DetachHandle(socket));
+    public static DescriptorChannel FromSocket(Socket socket) => new(SocketFactory.DetachHandle(socket));
 
     /// <summary>
     /// The operating system user of the other process at the time when it began to listen, or connected.
     /// </summary>
-    public uint? PeerUserId => SocketNames.Peer(_descriptor)?.UserId;
+    public uint? PeerUserId => SocketAddresses.GetPeerCredentials(_descriptor)?.UserId;
 
     /// <summary>Sends all bytes. The descriptors go with the first of them, and stay open here.</summary>
     /// <exception cref="SocketException">The other process has ended, or the system refuses.</exception>
@@ -42,10 +42,10 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
         {
             for (var sent = 0; sent < bytes.Length; )
             {
-                Vector vector = new() { Base = data + sent, Length = (nuint)(bytes.Length - sent) };
-                Message message = new() { Vectors = &vector, VectorCount = 1 };
+                Iovec vector = new() { Base = data + sent, Length = (nuint)(bytes.Length - sent) };
+                MsgHeader message = new() { Vectors = &vector, VectorCount = 1 };
                 if (sent == 0 && descriptors.Length > 0)
-                    Attach(ref message, control, descriptors);
+                    WriteDescriptors(ref message, control, descriptors);
                 var count = SendMessage(_descriptor, &message);
                 sent += count;
             }
@@ -57,27 +57,27 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     /// other side has closed the channel.
     /// </summary>
     /// <exception cref="SocketException">The channel is broken, or this process may not open more files.</exception>
-    public int Receive(Span<byte> room, List<int> descriptors)
+    public int Receive(Span<byte> buffer, List<int> descriptors)
     {
         var control = stackalloc byte[ControlSize];
-        fixed (byte* data = room)
+        fixed (byte* data = buffer)
         {
             while (true)
             {
-                Vector vector = new() { Base = data, Length = (nuint)room.Length };
-                Message message = new()
+                Iovec vector = new() { Base = data, Length = (nuint)buffer.Length };
+                MsgHeader message = new()
                 {
                     Vectors = &vector,
                     VectorCount = 1,
                     Control = control,
                     ControlLength = ControlSize,
                 };
-                var count = (int)Libc.ReceiveMessage(_descriptor, &message, CloseOnReceive);
+                var count = (int)Libc.ReceiveMessage(_descriptor, &message, MessageCloseOnExec);
                 if (count >= 0)
                 {
-                    Detach(message, control, descriptors);
+                    ReadDescriptors(message, control, descriptors);
                     // The kernel has dropped a descriptor, and the next one would be taken for it.
-                    return (message.Flags & Truncated) == 0
+                    return (message.Flags & ControlTruncated) == 0
                         ? count
                         : throw new SocketException((int)SocketError.TooManyOpenSockets);
                 }
@@ -101,10 +101,10 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     }
 
     /// <summary>Returns a second descriptor of the same socket; negative if the system has none left.</summary>
-    public static int Copy(int descriptor) => Libc.Control(descriptor, DuplicateCloseOnExec, 0);
+    public static int Duplicate(int descriptor) => Libc.Fcntl(descriptor, DuplicateCloseOnExec, 0);
 
     /// <summary>Closes an unused descriptor.</summary>
-    public static void Close(int unwanted) => _ = Libc.Close(unwanted);
+    public static void Close(int unusedDescriptor) => _ = Libc.Close(unusedDescriptor);
 
     public void Dispose()
     {
@@ -112,30 +112,34 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
             _ = Libc.Close(Release());
     }
 
-    private static int Prepared(int descriptor)
+    private static int MakeBlocking(int descriptor)
     {
-        Descriptors.SetBlocking(descriptor, true);
+        SocketDescriptor.SetBlocking(descriptor, true);
         return descriptor;
     }
 
-    private static void Attach(ref Message message, byte* control, ReadOnlySpan<int> descriptors)
+    private static void WriteDescriptors(ref MsgHeader message, byte* control, ReadOnlySpan<int> descriptors)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(descriptors.Length, MostAtOnce, nameof(descriptors));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(
+            descriptors.Length,
+            MaxDescriptorsPerMessage,
+            nameof(descriptors)
+        );
         var length = HeaderSize + (descriptors.Length * sizeof(int));
         *(nuint*)control = (nuint)length;
         *(int*)(control + 8) = Libc.SolSocket;
-        *(int*)(control + 12) = Rights;
+        *(int*)(control + 12) = ScmRights;
         descriptors.CopyTo(new Span<int>(control + HeaderSize, descriptors.Length));
         message.Control = control;
         message.ControlLength = (nuint)length;
     }
 
-    private static void Detach(in Message message, byte* control, List<int> descriptors)
+    private static void ReadDescriptors(in MsgHeader message, byte* control, List<int> descriptors)
     {
         if (
             message.ControlLength < HeaderSize
             || *(int*)(control + 8) != Libc.SolSocket
-            || *(int*)(control + 12) != Rights
+            || *(int*)(control + 12) != ScmRights
         )
             return;
         var count = ((int)*(nuint*)control - HeaderSize) / sizeof(int);
@@ -144,7 +148,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     }
 
     /// <summary>The kernel limits the number of descriptors in transit, until the other side receives them.</summary>
-    private static int SendMessage(int descriptor, Message* message)
+    private static int SendMessage(int descriptor, MsgHeader* message)
     {
         SpinWait pause = new();
         for (var retries = 0; ; retries++)
@@ -155,7 +159,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
             var errno = Marshal.GetLastPInvokeError();
             if (errno == Errno.Interrupted)
                 continue;
-            if (errno != TooManyReferences || retries >= MostRetries)
+            if (errno != TooManyReferences || retries >= MaxRetries)
                 throw new SocketException((int)Errno.ToSocketError(errno));
             pause.SpinOnce();
         }
@@ -163,7 +167,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
 
     /// <summary><c>struct iovec</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    private struct Vector
+    private struct Iovec
     {
         internal byte* Base;
         internal nuint Length;
@@ -171,11 +175,11 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
 
     /// <summary><c>struct msghdr</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    private struct Message
+    private struct MsgHeader
     {
         internal void* Name;
         internal uint NameLength;
-        internal Vector* Vectors;
+        internal Iovec* Vectors;
         internal nuint VectorCount;
         internal byte* Control;
         internal nuint ControlLength;

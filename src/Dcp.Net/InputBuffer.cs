@@ -9,18 +9,18 @@ internal unsafe struct InputBuffer
 {
     private byte* _window;
     private int _windowLength;
-    private Block? _kept;
+    private Block? _retained;
 
-    internal readonly int Length => _kept?.Length ?? _windowLength;
+    internal readonly int Length => _retained?.Length ?? _windowLength;
 
     internal readonly ReadOnlySpan<byte> Unread =>
-        _kept is null ? new ReadOnlySpan<byte>(_window, _windowLength) : _kept.Filled;
+        _retained is null ? new ReadOnlySpan<byte>(_window, _windowLength) : _retained.WrittenSpan;
 
-    internal void Open(byte* data, int length, BlockPool pool)
+    internal void OpenWindow(byte* data, int length, BlockPool pool)
     {
-        if (_kept is not null)
+        if (_retained is not null)
         {
-            Keep(new ReadOnlySpan<byte>(data, length), pool);
+            Retain(new ReadOnlySpan<byte>(data, length), pool);
             return;
         }
 
@@ -31,7 +31,7 @@ internal unsafe struct InputBuffer
     internal void CloseWindow(BlockPool pool)
     {
         if (_windowLength > 0)
-            Keep(new ReadOnlySpan<byte>(_window, _windowLength), pool);
+            Retain(new ReadOnlySpan<byte>(_window, _windowLength), pool);
         _window = null;
         _windowLength = 0;
     }
@@ -39,57 +39,57 @@ internal unsafe struct InputBuffer
     internal void Consume(int count, BlockPool pool)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)Length, nameof(count));
-        if (_kept is null)
+        if (_retained is null)
         {
             _window += count;
             _windowLength -= count;
             return;
         }
 
-        _kept.Start += count;
-        if (_kept.Length == 0)
+        _retained.Start += count;
+        if (_retained.Length == 0)
             Clear(pool);
     }
 
     /// <summary>Puts bytes in front of the unread ones.</summary>
-    internal void PutBack(ReadOnlySpan<byte> bytes, BlockPool pool)
+    internal void Prepend(ReadOnlySpan<byte> bytes, BlockPool pool)
     {
         var block = pool.Rent(bytes.Length + Length);
         block.Append(bytes);
         block.Append(Unread);
         Clear(pool);
-        _kept = block;
+        _retained = block;
     }
 
     internal void Clear(BlockPool pool)
     {
-        if (_kept is not null)
-            pool.Return(_kept);
-        _kept = null;
+        if (_retained is not null)
+            pool.Return(_retained);
+        _retained = null;
         _window = null;
         _windowLength = 0;
     }
 
-    private void Keep(ReadOnlySpan<byte> bytes, BlockPool pool)
+    private void Retain(ReadOnlySpan<byte> bytes, BlockPool pool)
     {
-        if (_kept is null)
+        if (_retained is null)
         {
-            _kept = pool.Rent(bytes.Length);
+            _retained = pool.Rent(bytes.Length);
         }
-        else if (_kept.Room < bytes.Length)
+        else if (_retained.FreeLength < bytes.Length)
         {
-            _kept.Compact();
-            if (_kept.Room < bytes.Length)
+            _retained.Compact();
+            if (_retained.FreeLength < bytes.Length)
             {
                 // Twice the size, because a burst that arrives before receiving has stopped must not be copied again
                 // for each of its pieces.
-                var larger = pool.Rent(Math.Max(_kept.Length + bytes.Length, 2 * _kept.Length));
-                larger.Append(_kept.Filled);
-                pool.Return(_kept);
-                _kept = larger;
+                var larger = pool.Rent(Math.Max(_retained.Length + bytes.Length, 2 * _retained.Length));
+                larger.Append(_retained.WrittenSpan);
+                pool.Return(_retained);
+                _retained = larger;
             }
         }
 
-        _kept.Append(bytes);
+        _retained.Append(bytes);
     }
 }

@@ -17,11 +17,11 @@ public sealed record ListenSettings
     public int? Descriptor { get; init; }
 
     /// <summary>
-    /// Accept no connection before <see cref="Listener.Begin"/>. Connections wait in the kernel, and another process
+    /// Accept no connection before <see cref="Listener.Start"/>. Connections wait in the kernel, and another process
     /// with the same socket may accept them. Two processes must not wait at the same time: if one is woken for a
     /// connection and then stops, the connection is left alone.
     /// </summary>
-    public bool IsHeld { get; init; }
+    public bool StartsPaused { get; init; }
 
     /// <summary>
     /// The listener also owns the file of the Unix socket in <see cref="Descriptor"/>, and removes it.

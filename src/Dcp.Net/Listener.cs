@@ -12,15 +12,15 @@ public abstract class Listener
     public virtual int? Descriptor => null;
 
     /// <summary>
-    /// Starts to accept connections, if <see cref="ListenSettings.IsHeld"/> has prevented that; otherwise does nothing.
-    /// Any thread.
+    /// Starts to accept connections, if <see cref="ListenSettings.StartsPaused"/> has prevented that; otherwise does
+    /// nothing. Any thread.
     /// </summary>
-    public virtual void Begin() { }
+    public virtual void Start() { }
 
     /// <summary>
     /// Like <see cref="UnbindAsync"/>, for a socket that another process continues to use: a Unix socket's file stays.
     /// </summary>
-    public virtual ValueTask LeaveAsync() => UnbindAsync();
+    public virtual ValueTask HandOffAsync() => UnbindAsync();
 
     /// <summary>
     /// Stops accepting, and closes the socket; a Unix socket's file is removed. Accepted connections stay open, so that

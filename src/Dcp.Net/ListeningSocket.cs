@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net;
 
@@ -22,7 +22,7 @@ public sealed class ListeningSocket : IDisposable
         Descriptor = (int)_socket.SafeHandle.DangerousGetHandle();
 
         // Without close-on-exec, so that a child has it with the same number.
-        _ = Libc.Control(Descriptor, SetDescriptorFlags, 0);
+        _ = Libc.Fcntl(Descriptor, SetDescriptorFlags, 0);
     }
 
     public int Descriptor { get; }

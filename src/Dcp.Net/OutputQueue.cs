@@ -3,8 +3,8 @@ namespace Dcp.Net;
 /// <summary>A connection's unsent output: a chain of blocks, of which the kernel may be sending the first.</summary>
 internal struct OutputQueue
 {
-    private const int FirstBlock = 2 * 1024;
-    private const int FurtherBlock = 32 * 1024;
+    private const int FirstBlockSize = 2 * 1024;
+    private const int NextBlockSize = 32 * 1024;
 
     private Block? _tail;
 
@@ -18,19 +18,21 @@ internal struct OutputQueue
     {
         while (bytes.Length > 0)
         {
-            var block = _tail is { Room: > 0 } tail ? tail : Add(bytes.Length, pool);
-            var part = bytes[..Math.Min(bytes.Length, block.Room)];
+            var block = _tail is { FreeLength: > 0 } tail ? tail : AddBlock(bytes.Length, pool);
+            var part = bytes[..Math.Min(bytes.Length, block.FreeLength)];
             block.Append(part);
             Length += part.Length;
             bytes = bytes[part.Length..];
         }
     }
 
-    /// <summary>The last block, with room for <paramref name="sizeHint"/> bytes in one piece.</summary>
+    /// <summary>The last block, with space for <paramref name="sizeHint"/> bytes in one piece.</summary>
     internal Block GetBlock(int sizeHint, BlockPool pool)
     {
-        var wanted = Math.Max(sizeHint, 64);
-        return _tail is { } tail && tail.Room >= wanted ? tail : Link(pool.Rent(Math.Max(wanted, FirstBlock)), pool);
+        var minSize = Math.Max(sizeHint, 64);
+        return _tail is { } tail && tail.FreeLength >= minSize
+            ? tail
+            : Link(pool.Rent(Math.Max(minSize, FirstBlockSize)), pool);
     }
 
     internal void Advance(int count)
@@ -40,7 +42,7 @@ internal struct OutputQueue
     }
 
     /// <summary>Removes sent bytes from the head. An empty block goes back to the pool.</summary>
-    internal void Sent(int count, BlockPool pool)
+    internal void OnSent(int count, BlockPool pool)
     {
         var head = Head!;
         head.Start += count;
@@ -69,10 +71,10 @@ internal struct OutputQueue
     }
 
     /// <summary>
-    /// Adds a small block for a small answer, and large ones for a stream, whatever the amount written at once.
+    /// Adds a small block for a small response, and large ones for a stream, whatever the amount written at once.
     /// </summary>
-    private Block Add(int wanted, BlockPool pool) =>
-        Link(pool.Rent(Head is null ? Math.Clamp(wanted, FirstBlock, FurtherBlock) : FurtherBlock), pool);
+    private Block AddBlock(int minSize, BlockPool pool) =>
+        Link(pool.Rent(Head is null ? Math.Clamp(minSize, FirstBlockSize, NextBlockSize) : NextBlockSize), pool);
 
     private Block Link(Block block, BlockPool pool)
     {

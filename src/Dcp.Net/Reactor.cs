@@ -18,7 +18,9 @@ public abstract class Reactor
     private readonly TimerQueue _timers = new();
     private readonly ReactorSynchronizationContext _context;
 
-    /// <summary>Work was posted since the last look at <see cref="_posted"/>, which every turn would pay for.</summary>
+    /// <summary>
+    /// Work was posted since the last check of <see cref="_posted"/>, which every turn would pay for.
+    /// </summary>
     private bool _hasPosted;
 
     /// <summary>The signals whose waiters are ready: a chain, in their order.</summary>
@@ -55,22 +57,22 @@ public abstract class Reactor
     /// Called after an exception in code for one connection, which is then closed. Set this before there are
     /// connections; called on the reactor.
     /// </summary>
-    public Action<Connection, Exception>? Failed { get; set; }
+    public Action<Connection, Exception>? ExceptionHandler { get; set; }
 
     /// <summary>The number of connections on this reactor, including closing ones.</summary>
-    public int Connections { get; private protected set; }
+    public int ConnectionCount { get; private protected set; }
 
     /// <summary>The number of turns so far.</summary>
-    public long Turns { get; private protected set; }
+    public long TurnCount { get; private protected set; }
 
     /// <summary>
     /// The number of system calls of the loop itself (<c>io_uring_enter</c>): about one per turn, whatever the number
     /// of messages.
     /// </summary>
-    public long Enters { get; private protected set; }
+    public long SyscallCount { get; private protected set; }
 
     /// <summary>The number of connections that came from another reactor.</summary>
-    public long Arrivals { get; internal set; }
+    public long MovedInCount { get; internal set; }
 
     public bool IsCurrent => ReferenceEquals(t_current, this);
 
@@ -109,17 +111,17 @@ public abstract class Reactor
             : OpenAsync(endPoint, settings, timeout);
 
     /// <summary>
-    /// Creates a connection on this reactor from a connected socket that another process has given away
-    /// (<see cref="Connection.GiveAway"/>), with the input that had arrived there. It receives from the call of
-    /// <paramref name="arrived"/> on, which happens directly. The connection owns the descriptor.
+    /// Creates a connection on this reactor from a connected socket that another process has handed off
+    /// (<see cref="Connection.HandOff"/>), with the input that had arrived there. It receives from the call of
+    /// <paramref name="onAdopted"/> on, which happens directly. The connection owns the descriptor.
     /// </summary>
     /// <exception cref="NotSupportedException">The transport has no descriptors.</exception>
-    public void Adopt(int descriptor, ReadOnlySpan<byte> input, Action<Connection> arrived)
+    public void Adopt(int descriptor, ReadOnlySpan<byte> input, Action<Connection> onAdopted)
     {
         var connection = OpenDescriptor(descriptor);
         connection.Preload(input);
-        arrived(connection);
-        connection.Receive();
+        onAdopted(connection);
+        connection.EnsureReceiving();
     }
 
     /// <summary>The transport's part of <see cref="Adopt"/>.</summary>
@@ -133,12 +135,12 @@ public abstract class Reactor
 
     /// <summary>
     /// The transport's part of <see cref="ConnectAsync"/>. When this completes, the connection already receives
-    /// (<see cref="Connection.Receive"/>).
+    /// (<see cref="Connection.EnsureReceiving"/>).
     /// </summary>
     internal abstract ValueTask<ConnectResult> OpenAsync(EndPoint endPoint, SocketSettings settings, TimeSpan timeout);
 
     /// <summary>Queues a signal's waiter, which runs when the current work has returned.</summary>
-    internal void MakeReady(Signal signal)
+    internal void EnqueueReady(Signal signal)
     {
         if (_lastReady is { } last)
             last.NextReady = signal;
@@ -153,7 +155,7 @@ public abstract class Reactor
     /// </summary>
     internal abstract void QueueSend(Connection connection);
 
-    /// <summary>Makes a sleeping loop look at posted work. Any thread.</summary>
+    /// <summary>Makes a sleeping loop check for posted work. Any thread.</summary>
     private protected abstract void Wake();
 
     /// <summary>Runs the ready waiters in order, until there are none. Nested calls return at once.</summary>
@@ -184,9 +186,9 @@ public abstract class Reactor
     private protected bool HasReady => _firstReady is not null;
 
     /// <summary>The time of the next timer, or <see cref="long.MaxValue"/>.</summary>
-    private protected long NextTimer => _timers.NextDue;
+    private protected long NextTimerAt => _timers.NextDue;
 
-    private protected void Refresh() => Now = Clock.GetTimestamp();
+    private protected void UpdateNow() => Now = Clock.GetTimestamp();
 
     /// <summary>Runs posted work (up to the present amount and a limit), and the waiters that it has woken.</summary>
     private protected void RunPosted(int limit = int.MaxValue)

@@ -13,7 +13,7 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
     private Action<object?>? _continuation;
     private object? _state;
     private short _token;
-    private bool _set;
+    private bool _isSet;
     private bool _isAwaited;
 
     public Reactor Reactor => reactor;
@@ -27,11 +27,11 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
     /// </summary>
     public void Set()
     {
-        if (_set)
+        if (_isSet)
             return;
-        _set = true;
+        _isSet = true;
         if (_isAwaited)
-            reactor.MakeReady(this);
+            reactor.EnqueueReady(this);
     }
 
     /// <summary>Completes if <see cref="Set"/> was called since the last wait. One waiter at a time.</summary>
@@ -39,9 +39,9 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
     {
         if (_isAwaited)
             throw new InvalidOperationException("A signal has one waiter.");
-        if (!_set)
+        if (!_isSet)
             return new ValueTask(this, _token);
-        _set = false;
+        _isSet = false;
         return ValueTask.CompletedTask;
     }
 
@@ -59,12 +59,12 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
             _state = state;
         if (!ReferenceEquals(_continuation, resume))
             _continuation = resume;
-        if (_set)
-            reactor.MakeReady(this);
+        if (_isSet)
+            reactor.EnqueueReady(this);
     }
 
     /// <summary>Forgets calls of <see cref="Set"/>, whose reasons the waiter is about to look for.</summary>
-    public void Reset() => _set = false;
+    public void Reset() => _isSet = false;
 
     void IConnectionOwner.OnActivity(Connection connection) => Set();
 
@@ -79,7 +79,7 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) =>
         token != _token ? throw new InvalidOperationException("This wait is over.")
-        : _set ? ValueTaskSourceStatus.Succeeded
+        : _isSet ? ValueTaskSourceStatus.Succeeded
         : ValueTaskSourceStatus.Pending;
 
     void IValueTaskSource.GetResult(short token)
@@ -87,7 +87,7 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
         if (token != _token)
             throw new InvalidOperationException("This wait is over.");
         _token++;
-        _set = false;
+        _isSet = false;
         _state = null;
     }
 

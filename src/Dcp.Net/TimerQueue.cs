@@ -8,7 +8,7 @@ namespace Dcp.Net;
 internal sealed class TimerQueue
 {
     private readonly PriorityQueue<ReactorTimer, (long Due, long Order)> _queue = new();
-    private long _order;
+    private long _sequence;
 
     /// <summary>
     /// The due time of the first timer, or <see cref="long.MaxValue"/>. It may be that of a timer that was cancelled
@@ -19,7 +19,7 @@ internal sealed class TimerQueue
     internal ReactorTimer Add(long due, Action callback)
     {
         ReactorTimer timer = new(callback);
-        _queue.Enqueue(timer, (due, _order++));
+        _queue.Enqueue(timer, (due, _sequence++));
         NextDue = Math.Min(NextDue, due);
         return timer;
     }
@@ -29,7 +29,7 @@ internal sealed class TimerQueue
     /// </summary>
     internal void RunDue(long now)
     {
-        var last = _order;
+        var last = _sequence;
         while (_queue.TryPeek(out _, out var key) && key.Due <= now && key.Order < last)
         {
             _queue.Dequeue().Fire();

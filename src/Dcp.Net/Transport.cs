@@ -11,12 +11,12 @@ public abstract class Transport : IAsyncDisposable
     public abstract IReadOnlyList<Reactor> Reactors { get; }
 
     /// <summary>
-    /// Listens on an IP address or a Unix socket. Passes each accepted connection to <paramref name="accepted"/> on its
-    /// reactor; reactors take turns.
+    /// Listens on an IP address or a Unix socket. Passes each accepted connection to <paramref name="onAccepted"/> on
+    /// its reactor; reactors take turns.
     /// </summary>
     /// <exception cref="System.Net.Sockets.SocketException">The address is in use, does not belong to this host, or is
     /// not allowed.</exception>
-    public abstract Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> accepted);
+    public abstract Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted);
 
     /// <summary>Aborts what is open, stops the reactors and waits for their threads.</summary>
     public abstract ValueTask DisposeAsync();

@@ -1,4 +1,4 @@
-using Dcp.Net.Sockets;
+using Dcp.Net.Epoll;
 using Dcp.Net.Uring;
 
 namespace Dcp.Net;
@@ -9,19 +9,19 @@ public static class TransportFactory
     /// <summary>
     /// Overrides <see cref="TransportSettings.Kind"/>: <c>auto</c>, <c>io_uring</c> or <c>sockets</c>. For tests.
     /// </summary>
-    public const string Variable = "DCP_TRANSPORT";
+    public const string OverrideVariable = "DCP_TRANSPORT";
 
     /// <summary>A running transport. Any thread.</summary>
     /// <exception cref="NotSupportedException">io_uring was requested and cannot be used. The message has the
     /// reason.</exception>
     public static Transport Create(TransportSettings settings)
     {
-        var kind = Override() ?? settings.Kind;
+        var kind = ReadOverride() ?? settings.Kind;
         var reactors = settings.Reactors > 0 ? settings.Reactors : Environment.ProcessorCount;
         if (kind != TransportKind.Sockets)
         {
-            var refusal = UringProbe.Refusal();
-            if (refusal is null)
+            var unavailableReason = UringProbe.GetUnavailableReason();
+            if (unavailableReason is null)
             {
                 try
                 {
@@ -31,25 +31,27 @@ public static class TransportFactory
                 {
                     // The test has succeeded, but the rings have not. The usual reason is the user's limit of locked
                     // memory, which all its processes share.
-                    refusal = exception.Message;
+                    unavailableReason = exception.Message;
                 }
             }
 
             if (kind == TransportKind.IoUring)
-                throw new NotSupportedException($"io_uring cannot be used: {refusal}");
-            settings.Log?.Invoke($"using sockets instead of io_uring: {refusal}");
+                throw new NotSupportedException($"io_uring cannot be used: {unavailableReason}");
+            settings.Log?.Invoke($"using sockets instead of io_uring: {unavailableReason}");
         }
 
-        return SocketsTransport.Start(reactors, settings.Clock, settings.Log);
+        return EpollTransport.Start(reactors, settings.Clock, settings.Log);
     }
 
-    private static TransportKind? Override() =>
-        Environment.GetEnvironmentVariable(Variable) switch
+    private static TransportKind? ReadOverride() =>
+        Environment.GetEnvironmentVariable(OverrideVariable) switch
         {
             null or "" => null,
             "auto" => TransportKind.Auto,
             "io_uring" => TransportKind.IoUring,
             "sockets" => TransportKind.Sockets,
-            var other => throw new NotSupportedException($"{Variable}={other}: must be auto, io_uring or sockets"),
+            var other => throw new NotSupportedException(
+                $"{OverrideVariable}={other}: must be auto, io_uring or sockets"
+            ),
         };
 }

@@ -8,7 +8,7 @@ namespace Dcp.Net;
 /// form (TLS, faults). It lives on the same reactor and moves with it. The connection below belongs to it, and is
 /// closed with it.
 /// <para>
-/// All work is done in <see cref="Look"/>, which is called after events below, and by the reactor after a Start or Stop
+/// All work is done in <see cref="Pump"/>, which is called after events below, and by the reactor after a Start or Stop
 /// call. Calls are never nested.
 /// </para>
 /// </summary>
@@ -17,10 +17,10 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private Block? _sending;
     private bool _receiving;
     private bool _stopping;
-    private bool _looking;
-    private bool _again;
-    private bool _lookQueued;
-    private Action? _transfer;
+    private bool _isPumping;
+    private bool _pumpAgain;
+    private bool _pumpQueued;
+    private Action? _pendingTransfer;
 
     private protected WrappedConnection(Connection inner)
         : base(inner.Reactor)
@@ -42,15 +42,15 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
 
     private protected bool IsReleased { get; private set; }
 
-    private protected override long UnsentBelow => Inner.Unsent;
+    private protected override long InnerUnsentBytes => Inner.UnsentBytes;
 
     /// <summary>The input is read to its end before the output fails.</summary>
     private protected override bool ReadsAfterWriteFailure => false;
 
-    void IConnectionOwner.OnActivity(Connection connection) => Look();
+    void IConnectionOwner.OnActivity(Connection connection) => Pump();
 
     /// <summary>
-    /// Passes bytes down. Returns the number of accepted bytes; 0 if none can be accepted now (<see cref="Look"/> must
+    /// Passes bytes down. Returns the number of accepted bytes; 0 if none can be accepted now (<see cref="Pump"/> must
     /// be called once they can); -1 if none ever will be, because of <see cref="Failure"/>.
     /// </summary>
     private protected abstract int Push(ReadOnlyMemory<byte> bytes);
@@ -65,7 +65,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private protected virtual SocketError Failure => Inner.Error;
 
     /// <summary>Called first after every possible event.</summary>
-    private protected virtual void Observe() { }
+    private protected virtual void BeforePump() { }
 
     /// <summary>
     /// Closes the connection below. Queued output was passed down, unless <paramref name="aborted"/> is true.
@@ -79,53 +79,53 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     }
 
     /// <summary>Does all possible work. On the reactor, not from within a Start or Stop call.</summary>
-    private protected void Look()
+    private protected void Pump()
     {
-        if (_looking)
+        if (_isPumping)
         {
-            _again = true;
+            _pumpAgain = true;
             return;
         }
 
-        _looking = true;
+        _isPumping = true;
         try
         {
             do
             {
-                _again = false;
-                Observe();
-                LookAtInput();
-                LookAtOutput();
-            } while (_again);
+                _pumpAgain = false;
+                BeforePump();
+                PumpInput();
+                PumpOutput();
+            } while (_pumpAgain);
         }
         finally
         {
-            _looking = false;
+            _isPumping = false;
         }
 
         RunTransfer();
     }
 
     /// <summary>
-    /// Makes sure that <see cref="Look"/> is called soon, either by the present call or by the reactor.
+    /// Makes sure that <see cref="Pump"/> is called soon, either by the present call or by the reactor.
     /// </summary>
-    private protected void LookSoon()
+    private protected void SchedulePump()
     {
-        if (_looking)
+        if (_isPumping)
         {
-            _again = true;
+            _pumpAgain = true;
             return;
         }
 
-        if (_lookQueued)
+        if (_pumpQueued)
             return;
-        _lookQueued = true;
+        _pumpQueued = true;
         Reactor.Post(
             static state =>
             {
                 var connection = (WrappedConnection)state!;
-                connection._lookQueued = false;
-                connection.Contain(static self => ((WrappedConnection)self).Look());
+                connection._pumpQueued = false;
+                connection.RunGuarded(static self => ((WrappedConnection)self).Pump());
             },
             this
         );
@@ -152,19 +152,19 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private protected override void StartReceive()
     {
         _receiving = true;
-        LookSoon();
+        SchedulePump();
     }
 
     private protected override void StopReceive()
     {
         _stopping = true;
-        LookSoon();
+        SchedulePump();
     }
 
     private protected override void StartSend(Block block)
     {
         _sending = block;
-        LookSoon();
+        SchedulePump();
     }
 
     private protected override void ShutdownSend() => Inner.ShutdownOutput();
@@ -175,7 +175,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
         _receiving = _stopping = false;
         ReleaseInner(Error == SocketError.OperationAborted);
         if (_sending is not null)
-            LookSoon();
+            SchedulePump();
     }
 
     private protected override void Detach() { }
@@ -183,29 +183,29 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private protected override void Attach() => Inner.Owner = this;
 
     /// <summary>Moves after the connection below. Queued work on this reactor happens first.</summary>
-    private protected override void Transfer(Reactor target, Action arrive)
+    private protected override void Transfer(Reactor target, Action onArrived)
     {
-        _transfer = () =>
+        _pendingTransfer = () =>
         {
             Detach();
             if (Inner.IsClosed)
-                target.Post(arrive);
+                target.Post(onArrived);
             else
-                Inner.MoveTo(target, _ => arrive());
+                Inner.MoveTo(target, _ => onArrived());
         };
-        if (!_looking)
+        if (!_isPumping)
             RunTransfer();
     }
 
     private void RunTransfer()
     {
-        if (_transfer is not { } transfer || _lookQueued)
+        if (_pendingTransfer is not { } transfer || _pumpQueued)
             return;
-        _transfer = null;
+        _pendingTransfer = null;
         transfer();
     }
 
-    private void LookAtInput()
+    private void PumpInput()
     {
         while (_receiving && !_stopping && Pull()) { }
 
@@ -215,18 +215,18 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
         OnReceiveStopped();
     }
 
-    private void LookAtOutput()
+    private void PumpOutput()
     {
         while (_sending is { } block)
         {
-            var taken = IsReleased ? 0 : Push(block.FilledAsMemory);
-            if (taken == 0 && block.Length > 0 && !IsReleased)
+            var accepted = IsReleased ? 0 : Push(block.WrittenMemory);
+            if (accepted == 0 && block.Length > 0 && !IsReleased)
                 return;
             _sending = null;
-            if (taken < 0)
+            if (accepted < 0)
                 OnFailed(Failure, sending: true);
             else
-                OnSent(taken);
+                OnSent(accepted);
         }
     }
 }

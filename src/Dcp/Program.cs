@@ -1,8 +1,8 @@
 using Dcp.Cli;
 
 // The executable of the package dcp. It has no code from tools/, and leaves those commands to the package dcp-tools.
-if (ToolsProgram.VerbOf(args) is { } verb)
+if (ToolsProgram.FindVerb(args) is { } verb)
     return ToolsProgram.Run(verb, args, Console.Error);
 if (ToolsProgram.IsOverview(args))
-    ToolsProgram.Continue(args);
-return await CommandLine.RunAsync(args, ToolsProgram.Placeholders);
+    ToolsProgram.Exec(args);
+return await CommandLine.RunAsync(args, ToolsProgram.CreatePlaceholders);

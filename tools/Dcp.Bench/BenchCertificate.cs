@@ -10,7 +10,7 @@ internal static class BenchCertificate
     internal const string CertificateFile = "server.crt";
 
     /// <summary>Returns the contents of the key and certificate files by file name.</summary>
-    internal static IReadOnlyDictionary<string, string> Make()
+    internal static IReadOnlyDictionary<string, string> Create()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new("CN=localhost", key, HashAlgorithmName.SHA256);

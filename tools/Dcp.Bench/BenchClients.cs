@@ -6,7 +6,7 @@ namespace Dcp.Bench;
 /// <summary>A group of logged-in clients. Disposing it disconnects them all.</summary>
 internal sealed class BenchClients : IAsyncDisposable
 {
-    private const int AtOnce = 32;
+    private const int MaxConcurrentLogins = 32;
 
     private readonly NpgsqlDataSource _source;
 
@@ -49,7 +49,7 @@ internal sealed class BenchClients : IAsyncDisposable
         {
             await Parallel.ForEachAsync(
                 clients.Connections,
-                new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation },
+                new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentLogins, CancellationToken = cancellation },
                 async (connection, stop) => await connection.OpenAsync(stop)
             );
             return clients;

@@ -10,7 +10,7 @@ internal sealed record BenchOptions
     internal const string Dcp = "dcp";
 
     /// <summary>dcp with <c>tls_records = openssl</c>.</summary>
-    internal const string DcpByOpenSsl = "dcp-openssl";
+    internal const string DcpWithOpenSsl = "dcp-openssl";
 
     /// <summary>Client counts. Each gets its own series of rounds.</summary>
     public IReadOnlyList<int> Clients { get; init; } = [];
@@ -31,14 +31,14 @@ internal sealed record BenchOptions
     /// <summary>pgbench's scale factor (<c>-s</c>), in units of 100,000 rows.</summary>
     public int Scale { get; init; }
 
-    /// <summary>Workloads from <see cref="BenchWork.Expand"/>. Each gets its own series.</summary>
-    public IReadOnlyList<string> Works { get; init; } = [BenchWork.Select];
+    /// <summary>Workloads from <see cref="BenchWorkloads.Expand"/>. Each gets its own series.</summary>
+    public IReadOnlyList<string> Works { get; init; } = [BenchWorkloads.Select];
 
     /// <summary>Milliseconds added to each round trip to the database; null for none.</summary>
     public int? Delay { get; init; }
 
     /// <summary>True if no workload needs pgbench or its tables.</summary>
-    internal bool HasOnlyLogins => Works is [BenchWork.Login];
+    internal bool HasOnlyLogins => Works is [BenchWorkloads.Login];
 
     /// <summary>Opens a new connection for each transaction, to measure login overhead.</summary>
     public bool Connect { get; init; }

@@ -16,8 +16,8 @@ internal sealed record BenchProgram(
     params IReadOnlyList<(string Name, string Text)> Files
 )
 {
-    private const string TlsMark = "?tls ";
-    private const string PlainMark = "?plain ";
+    private const string TlsPrefix = "?tls ";
+    private const string PlainPrefix = "?plain ";
 
     internal IReadOnlyDictionary<string, string> Values { get; init; } = new Dictionary<string, string>();
 
@@ -28,20 +28,20 @@ internal sealed record BenchProgram(
     internal static string? Find(string name)
     {
         // Debian installs them in /usr/sbin, which is not on most users' PATH.
-        var usual = $"/usr/sbin/{name}";
-        return PostgresPrograms.FindOnPath(name) ?? (File.Exists(usual) ? usual : null);
+        var defaultPath = $"/usr/sbin/{name}";
+        return PostgresPrograms.FindOnPath(name) ?? (File.Exists(defaultPath) ? defaultPath : null);
     }
 
     /// <summary>Runs a command and returns the first line of its output.</summary>
     /// <exception cref="DatabaseUnavailableException">The program cannot be started.</exception>
-    internal static async Task<string> FirstLineAsync(CancellationToken cancellation, params string[] command)
+    internal static async Task<string> ReadFirstLineAsync(CancellationToken cancellation, params string[] command)
     {
         var (_, output, error) = await ExternalProgram.RunAsync(new(command[0], command[1..]), cancellation);
         return (output + error).Trim().Split('\n')[0];
     }
 
     /// <summary>Writes the files to a directory, and returns the command to run there.</summary>
-    internal IReadOnlyList<string> Unpack(string directory, int port)
+    internal IReadOnlyList<string> WriteFiles(string directory, int port)
     {
         Dictionary<string, string> values = new(Values)
         {
@@ -51,26 +51,30 @@ internal sealed record BenchProgram(
             ["certificate"] = Path.Combine(directory, BenchCertificate.CertificateFile),
         };
         foreach (var (name, text) in Files)
-            File.WriteAllText(Path.Combine(directory, name), Fill(text, values, Tls));
-        foreach (var (name, text) in Tls ? BenchCertificate.Make() : new Dictionary<string, string>())
+            File.WriteAllText(Path.Combine(directory, name), ExpandTemplate(text, values, Tls));
+        foreach (var (name, text) in Tls ? BenchCertificate.Create() : new Dictionary<string, string>())
             File.WriteAllText(Path.Combine(directory, name), text);
         return
         [
             .. Command.SelectMany(word =>
-                word == OwnProgram.Word ? OwnProgram.Command(directory) : [Fill(word, values, Tls)]
+                word == DcpExecutable.Placeholder
+                    ? DcpExecutable.GetCommand(directory)
+                    : [ExpandTemplate(word, values, Tls)]
             ),
         ];
     }
 
     /// <summary>Expands the placeholders and conditional lines of a template.</summary>
-    internal static string Fill(string text, IReadOnlyDictionary<string, string> values, bool tls)
+    internal static string ExpandTemplate(string text, IReadOnlyDictionary<string, string> values, bool tls)
     {
-        var (mark, other) = tls ? (TlsMark, PlainMark) : (PlainMark, TlsMark);
-        StringBuilder filled = new(text.Length);
+        var (prefix, other) = tls ? (TlsPrefix, PlainPrefix) : (PlainPrefix, TlsPrefix);
+        StringBuilder expanded = new(text.Length);
         foreach (var line in text.Split('\n').Where(line => !line.StartsWith(other, StringComparison.Ordinal)))
-            filled.Append(line.StartsWith(mark, StringComparison.Ordinal) ? line[mark.Length..] : line).Append('\n');
+            expanded
+                .Append(line.StartsWith(prefix, StringComparison.Ordinal) ? line[prefix.Length..] : line)
+                .Append('\n');
         foreach (var (word, value) in values)
-            filled.Replace($"{{{word}}}", value);
-        return filled.ToString(0, filled.Length - 1);
+            expanded.Replace($"{{{word}}}", value);
+        return expanded.ToString(0, expanded.Length - 1);
     }
 }

@@ -10,12 +10,12 @@ internal sealed record BenchRatio(
     Spread Cpu,
     Spread Throughput,
     string Peer = BenchOptions.PgBouncer,
-    string Work = BenchWork.Select,
+    string Work = BenchWorkloads.Select,
     Spread? TotalCpu = null
 )
 {
     /// <summary>Compares dcp with every other pooler or load balancer where both series are complete.</summary>
-    public static IReadOnlyList<BenchRatio> OfAll(IReadOnlyList<BenchSeries> series) =>
+    public static IReadOnlyList<BenchRatio> CompareAll(IReadOnlyList<BenchSeries> series) =>
         [
             .. from dcp in series
             where dcp.Target == BenchOptions.Dcp
@@ -25,13 +25,13 @@ internal sealed record BenchRatio(
                 && peer.Work == dcp.Work
                 && peer.Mode == dcp.Mode
                 && peer.Clients == dcp.Clients
-            let ratio = Of(dcp, peer)
+            let ratio = Compare(dcp, peer)
             where ratio is not null
             select ratio,
         ];
 
     /// <summary>Returns null if either series is incomplete.</summary>
-    public static BenchRatio? Of(BenchSeries dcp, BenchSeries peer)
+    public static BenchRatio? Compare(BenchSeries dcp, BenchSeries peer)
     {
         (BenchSample First, BenchSample Second)[] pairs = [.. dcp.Samples.Zip(peer.Samples)];
         if (pairs.Length == 0 || dcp.Error is not null || peer.Error is not null)
@@ -45,11 +45,11 @@ internal sealed record BenchRatio(
         return new BenchRatio(
             dcp.Mode,
             dcp.Clients,
-            Spread.Of(pairs.Select(pair => pair.First.CpuMicroseconds / pair.Second.CpuMicroseconds ?? double.NaN)),
-            Spread.Of(pairs.Select(pair => pair.First.TransactionsPerSecond / pair.Second.TransactionsPerSecond)),
+            Spread.From(pairs.Select(pair => pair.First.CpuMicroseconds / pair.Second.CpuMicroseconds ?? double.NaN)),
+            Spread.From(pairs.Select(pair => pair.First.TransactionsPerSecond / pair.Second.TransactionsPerSecond)),
             peer.Target,
             dcp.Work,
-            totals.Length == 0 ? null : Spread.Of(totals)
+            totals.Length == 0 ? null : Spread.From(totals)
         );
     }
 }

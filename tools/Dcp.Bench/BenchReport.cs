@@ -35,7 +35,7 @@ internal sealed record BenchSeries(
     string Target,
     IReadOnlyList<BenchSample> Samples,
     string? Error,
-    string Work = BenchWork.Select
+    string Work = BenchWorkloads.Select
 );
 
 /// <summary>One run of pgbench against one target.</summary>

@@ -39,12 +39,12 @@ internal sealed class BenchRun(TimeProvider time, Action<string> progress, Cance
         {
             for (var i = 0; i < targets.Count; i++)
             {
-                var at = (round + i) % targets.Count;
-                if (await measureAsync(targets[at], round) is not { } sample)
+                var index = (round + i) % targets.Count;
+                if (await measureAsync(targets[index], round) is not { } sample)
                     continue;
-                progress($"{title}, {(round == 0 ? "warm-up" : $"round {round}/{rounds}")}: {targets[at]} {sample}");
+                progress($"{title}, {(round == 0 ? "warm-up" : $"round {round}/{rounds}")}: {targets[index]} {sample}");
                 if (round > 0)
-                    samples[at].Add(sample);
+                    samples[index].Add(sample);
             }
         }
 

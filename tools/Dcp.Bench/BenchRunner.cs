@@ -3,29 +3,29 @@ namespace Dcp.Bench;
 /// <summary>Runs pgbench against every target, for each workload, mode and client count.</summary>
 internal sealed class BenchRunner(BenchOptions options, BenchRun run)
 {
-    private const int LongestWarmUpSeconds = 2;
+    private const int MaxWarmUpSeconds = 2;
 
     public async Task<BenchReport> RunAsync()
     {
         run.Report("starting PostgreSQL and the poolers");
-        await using var peers = await BenchPeers.StartAsync(options, run.Cancellation);
+        await using var peers = await BenchEnvironment.StartAsync(options, run.Cancellation);
         if (!options.HasOnlyLogins)
             run.Report($"loading {options.Scale * 100_000:N0} rows");
         Pgbench pgbench = new(peers.Postgres, options, run.Cancellation);
         await pgbench.InitializeAsync();
         var series = await CompareAsync(pgbench, peers.Targets);
-        return new BenchReport(run.Started, run.Machine, options, peers.Targets, series, BenchRatio.OfAll(series));
+        return new BenchReport(run.Started, run.Machine, options, peers.Targets, series, BenchRatio.CompareAll(series));
     }
 
     internal async Task<IReadOnlyList<BenchSeries>> CompareAsync(Pgbench pgbench, IReadOnlyList<BenchTarget> targets)
     {
         List<BenchSeries> series = [];
-        foreach (var work in options.Works)
+        foreach (var workload in options.Works)
         {
-            foreach (var mode in BenchWork.Modes(work, options.Modes))
+            foreach (var mode in BenchWorkloads.GetModes(workload, options.Modes))
             {
                 foreach (var clients in options.Clients)
-                    series.AddRange(await CompareAsync(pgbench, targets, work, mode, clients));
+                    series.AddRange(await CompareAsync(pgbench, targets, workload, mode, clients));
             }
         }
 
@@ -35,17 +35,17 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
     private async Task<IEnumerable<BenchSeries>> CompareAsync(
         Pgbench pgbench,
         IReadOnlyList<BenchTarget> targets,
-        string work,
+        string workload,
         string mode,
         int clients
     )
     {
         Dictionary<string, string> errors = [];
-        var title = $"{(options.Works.Count > 1 ? $"{work}, " : "")}{mode}, {clients} clients";
+        var title = $"{(options.Works.Count > 1 ? $"{workload}, " : "")}{mode}, {clients} clients";
         var samples = await run.CompareAsync(title, targets, options.Rounds, MeasureAsync);
         return targets.Select(
             (target, i) =>
-                new BenchSeries(mode, clients, target.Name, samples[i], errors.GetValueOrDefault(target.Name), work)
+                new BenchSeries(mode, clients, target.Name, samples[i], errors.GetValueOrDefault(target.Name), workload)
         );
 
         async Task<BenchSample?> MeasureAsync(BenchTarget target, int round)
@@ -53,10 +53,10 @@ internal sealed class BenchRunner(BenchOptions options, BenchRun run)
             if (errors.ContainsKey(target.Name))
                 return null;
             var isWarmUp = round == 0;
-            var seconds = isWarmUp ? Math.Min(LongestWarmUpSeconds, options.Seconds) : options.Seconds;
+            var seconds = isWarmUp ? Math.Min(MaxWarmUpSeconds, options.Seconds) : options.Seconds;
             try
             {
-                return await pgbench.RunAsync(target, work, mode, clients, seconds, options.Latency && !isWarmUp);
+                return await pgbench.RunAsync(target, workload, mode, clients, seconds, options.Latency && !isWarmUp);
             }
             catch (BenchException e)
             {

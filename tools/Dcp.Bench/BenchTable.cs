@@ -5,10 +5,10 @@ namespace Dcp.Bench;
 /// <summary>Prints the results of a benchmark.</summary>
 internal static class BenchTable
 {
-    private const int MainFigures = 3;
+    private const int MainMetricCount = 3;
 
     /// <summary>The last three are shown only with <see cref="BenchOptions.Latency"/>.</summary>
-    private static readonly (string Heading, Func<BenchSample, double?> Value, string Format)[] s_figures =
+    private static readonly (string Heading, Func<BenchSample, double?> Value, string Format)[] s_metrics =
     [
         ("transactions/s", sample => sample.TransactionsPerSecond, "N0"),
         ("CPU µs/transaction", sample => sample.CpuMicroseconds, "0.0"),
@@ -33,7 +33,7 @@ internal static class BenchTable
                 + $"{(options.Rate is { } rate ? $", open loop at {rate} transactions/s" : "")}; median (range)"
         );
         if (options.Works.Count > 1)
-            WorksTable.Write(console, report.Series, report.Ratios);
+            WorkloadsTable.Write(console, report.Series, report.Ratios);
         else
             WriteSeries(console, report.Series, report.Ratios, options.Latency);
     }
@@ -55,24 +55,24 @@ internal static class BenchTable
     )
     {
         Table table = new() { Border = TableBorder.Simple, Title = title is null ? null : new TableTitle(title) };
-        var figures = latency ? s_figures : s_figures[..MainFigures];
+        var metrics = latency ? s_metrics : s_metrics[..MainMetricCount];
         if (title is null)
             table.AddColumn("mode");
         table.AddColumn("clients").AddColumn("target");
-        foreach (var (heading, _, _) in figures)
+        foreach (var (heading, _, _) in metrics)
             table.AddColumn(heading);
         table.AddColumn("failed");
-        foreach (var column in table.Columns.Take(table.Columns.Count - 1 - figures.Length + MainFigures))
+        foreach (var column in table.Columns.Take(table.Columns.Count - 1 - metrics.Length + MainMetricCount))
             column.NoWrap = true;
-        foreach (var one in series)
+        foreach (var item in series)
         {
             string[] cells =
             [
-                one.Mode,
-                $"{one.Clients}",
-                one.Target,
-                .. figures.Select(figure => Format(one, figure.Value, figure.Format)),
-                one.Error is null ? $"{one.Samples.Sum(sample => sample.Failed)}" : "ended",
+                item.Mode,
+                $"{item.Clients}",
+                item.Target,
+                .. metrics.Select(metric => Format(item, metric.Value, metric.Format)),
+                item.Error is null ? $"{item.Samples.Sum(sample => sample.Failed)}" : "ended",
             ];
             table.AddRow([.. cells.Skip(title is null ? 0 : 1).Select(Markup.Escape)]);
         }
@@ -81,21 +81,21 @@ internal static class BenchTable
         foreach (var ratio in ratios)
         {
             console.WriteLine(
-                $"dcp / {ratio.Peer}, {Where(ratio.Mode, ratio.Clients)}: CPU per transaction {ratio.Cpu.Format("0.00")}, "
+                $"dcp / {ratio.Peer}, {Describe(ratio.Mode, ratio.Clients)}: CPU per transaction {ratio.Cpu.Format("0.00")}, "
                     + $"throughput {ratio.Throughput.Format("0.00")}"
                     + (ratio.TotalCpu is { } total ? $", CPU with the database's {total.Format("0.00")}" : "")
             );
         }
 
-        foreach (var one in series.Where(one => one.Error is not null))
-            console.WriteLine($"{one.Target}, {Where(one.Mode, one.Clients)}: {one.Error}");
+        foreach (var item in series.Where(item => item.Error is not null))
+            console.WriteLine($"{item.Target}, {Describe(item.Mode, item.Clients)}: {item.Error}");
 
-        string Where(string mode, int clients) => $"{(title is null ? $"{mode}, " : "")}{clients} clients";
+        string Describe(string mode, int clients) => $"{(title is null ? $"{mode}, " : "")}{clients} clients";
     }
 
     private static string Format(BenchSeries series, Func<BenchSample, double?> value, string format)
     {
         double[] values = [.. series.Samples.Select(value).OfType<double>()];
-        return values.Length == 0 ? "-" : Spread.Of(values).Format(format);
+        return values.Length == 0 ? "-" : Spread.From(values).Format(format);
     }
 }

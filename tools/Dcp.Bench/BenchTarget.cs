@@ -13,15 +13,15 @@ internal sealed record BenchTarget(string Name, string Version, int Port, int? P
     public IReadOnlyList<int> MorePids { get; init; } = [];
 
     /// <summary>User and system CPU time of the target's processes, in microseconds.</summary>
-    internal double ReadCpu() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadCpuOf) : 0;
+    internal double ReadCpu() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadProcessCpu) : 0;
 
     /// <summary>CPU time of a process and its children, in microseconds.</summary>
-    internal static double ReadCpuOf(int pid) => TicksOfTree(pid) / ProcFiles.TicksPerSecond * 1_000_000;
+    internal static double ReadProcessCpu(int pid) => ReadTreeTicks(pid) / ProcFiles.TicksPerSecond * 1_000_000;
 
     public override string ToString() => Name;
 
     /// <summary>Includes children, because some poolers fork a process per client.</summary>
-    private static long TicksOfTree(int pid) =>
-        (s_proc.CpuTicks(pid) is { } ticks ? ticks.Own + ticks.ReapedChildren : 0)
-        + s_proc.Children(pid).Sum(TicksOfTree);
+    private static long ReadTreeTicks(int pid) =>
+        (s_proc.CpuTicks(pid) is { } ticks ? ticks.Self + ticks.ReapedChildren : 0)
+        + s_proc.Children(pid).Sum(ReadTreeTicks);
 }

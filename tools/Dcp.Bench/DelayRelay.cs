@@ -14,20 +14,20 @@ internal sealed partial class DelayRelay : IDisposable
     private const int ChunkBytes = 64 * 1024;
 
     /// <summary>Maximum chunks in flight per direction before the sender has to wait.</summary>
-    private const int MostChunks = 256;
+    private const int MaxChunks = 256;
 
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly int _targetPort;
-    private readonly TimeSpan _oneWay;
+    private readonly TimeSpan _oneWayDelay;
 
     /// <param name="roundTrip">Split evenly between the two directions.</param>
     internal DelayRelay(int targetPort, TimeSpan roundTrip)
     {
-        (_targetPort, _oneWay) = (targetPort, roundTrip / 2);
+        (_targetPort, _oneWayDelay) = (targetPort, roundTrip / 2);
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen(1024);
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
-        _ = OnThreadAsync(Accept);
+        _ = RunOnThreadAsync(Accept);
     }
 
     internal int Port { get; }
@@ -35,7 +35,7 @@ internal sealed partial class DelayRelay : IDisposable
     /// <summary>Stops accepting connections. Open ones last until both sides close them.</summary>
     public void Dispose() => _listener.Dispose();
 
-    private static Task OnThreadAsync(Action action) =>
+    private static Task RunOnThreadAsync(Action action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Accept()
@@ -60,8 +60,8 @@ internal sealed partial class DelayRelay : IDisposable
             client.NoDelay = target.NoDelay = true;
             target.Connect(IPAddress.Loopback, _targetPort);
             await Task.WhenAll(
-                OnThreadAsync(() => Forward(client, target)),
-                OnThreadAsync(() => Forward(target, client))
+                RunOnThreadAsync(() => Forward(client, target)),
+                RunOnThreadAsync(() => Forward(target, client))
             );
         }
         catch (SocketException)
@@ -77,12 +77,14 @@ internal sealed partial class DelayRelay : IDisposable
         var isOpen = true;
         while (isOpen || inFlight.Count > 0)
         {
-            TimeSpan? wait = inFlight.TryPeek(out var next) ? _oneWay - Stopwatch.GetElapsedTime(next.Arrival) : null;
+            TimeSpan? wait = inFlight.TryPeek(out var next)
+                ? _oneWayDelay - Stopwatch.GetElapsedTime(next.Arrival)
+                : null;
             if (wait <= TimeSpan.Zero)
             {
                 to.Send(inFlight.Dequeue().Bytes);
             }
-            else if (WaitToRead(isOpen && inFlight.Count < MostChunks ? from : null, wait))
+            else if (WaitToRead(isOpen && inFlight.Count < MaxChunks ? from : null, wait))
             {
                 // A reset reads as 0 bytes, and is passed on as a close.
                 var length = from.Receive(buffer, SocketFlags.None, out _);
@@ -110,5 +112,5 @@ internal sealed partial class DelayRelay : IDisposable
     private static unsafe partial int Poll(PollRequest* requests, nuint count, long* limit, void* signals);
 
     /// <summary>Linux's <c>struct pollfd</c>.</summary>
-    private readonly record struct PollRequest(int Descriptor, short Events, short Happened);
+    private readonly record struct PollRequest(int Descriptor, short Events, short ReturnedEvents);
 }

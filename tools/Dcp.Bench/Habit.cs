@@ -12,26 +12,27 @@ internal sealed record Habit(string Name, string Mode, string Statements, string
     private const string Simple = "simple";
     private const string Extended = "extended";
     private const string Prepared = "prepared";
-    private const string Read = "SELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n";
+    private const string ReadSql = "SELECT abalance FROM pgbench_accounts WHERE aid = :aid;\n";
 
-    internal static IReadOnlyList<Habit> All { get; } = [.. Reads(), .. Resets(), .. Settings(), .. Routines()];
+    internal static IReadOnlyList<Habit> All { get; } =
+    [.. ReadHabits(), .. ResetHabits(), .. SettingHabits(), .. RoutineHabits()];
 
     /// <summary>Later statements depend on session state, which PgBouncer leaks to other clients.</summary>
     internal bool LeavesState { get; private init; }
 
-    /// <summary>The whole script. pgbench needs <see cref="Variables"/> for it.</summary>
+    /// <summary>The whole script. pgbench needs <see cref="GetVariables"/> for it.</summary>
     internal string Script => "\\set aid random(1, 100000 * :scale)\n\\set tenant random(1, 50)\n" + Statements;
 
     /// <summary>The pgbench arguments that define the variables used by all scripts.</summary>
-    internal static string[] Variables(int scale) => ["-D", $"scale={scale}", "-D", "configured=0"];
+    internal static string[] GetVariables(int scale) => ["-D", $"scale={scale}", "-D", "configured=0"];
 
     internal static Habit? Find(string name) => All.FirstOrDefault(habit => habit.Name == name);
 
-    private static Habit[] Reads() =>
+    private static Habit[] ReadHabits() =>
         [
-            new("plain", Simple, Read),
-            new("extended", Extended, Read),
-            new("prepared", Prepared, Read),
+            new("plain", Simple, ReadSql),
+            new("extended", Extended, ReadSql),
+            new("prepared", Prepared, ReadSql),
             new(
                 "long-text",
                 Simple,
@@ -40,36 +41,40 @@ internal sealed record Habit(string Name, string Mode, string Statements, string
         ];
 
     /// <summary>The client-side pools of Npgsql and asyncpg reset a connection before they reuse it.</summary>
-    private static Habit[] Resets() =>
+    private static Habit[] ResetHabits() =>
         [
-            new("discard-all", Extended, "DISCARD ALL;\n" + Read),
+            new("discard-all", Extended, "DISCARD ALL;\n" + ReadSql),
             new(
                 "asyncpg-reset",
                 Simple,
-                Read + "SELECT pg_advisory_unlock_all()\\; CLOSE ALL\\; UNLISTEN *\\; RESET ALL;\n"
+                ReadSql + "SELECT pg_advisory_unlock_all()\\; CLOSE ALL\\; UNLISTEN *\\; RESET ALL;\n"
             ),
         ];
 
-    private static Habit[] Settings() =>
+    private static Habit[] SettingHabits() =>
         [
             new(
                 "set-local",
                 Extended,
                 "BEGIN;\n"
                     + "SELECT set_config('search_path', 'public', true), set_config('app.claims', :tenant::text, true);\n"
-                    + Read
+                    + ReadSql
                     + "COMMIT;\n"
             ),
-            Stateful("schema-per-tenant", Simple, "SET search_path = t:tenant, public;\n" + Read + Read + Read),
+            Stateful(
+                "schema-per-tenant",
+                Simple,
+                "SET search_path = t:tenant, public;\n" + ReadSql + ReadSql + ReadSql
+            ),
             Stateful(
                 "tenant-setting",
                 Extended,
-                "SELECT set_config('app.tenant', :tenant::text, false);\n" + Read + Read + Read
+                "SELECT set_config('app.tenant', :tenant::text, false);\n" + ReadSql + ReadSql + ReadSql
             ),
             Stateful(
                 "tenant-function",
                 Extended,
-                "SELECT set_tenant(:tenant);\n" + Read,
+                "SELECT set_tenant(:tenant);\n" + ReadSql,
                 """
                 CREATE FUNCTION set_tenant(tenant int) RETURNS void LANGUAGE plpgsql
                 AS $$ BEGIN PERFORM set_config('app.tenant', tenant::text, false); END $$;
@@ -86,12 +91,16 @@ internal sealed record Habit(string Name, string Mode, string Statements, string
                 \set configured 1
                 \endif
 
-                """ + Read
+                """ + ReadSql
             ),
-            Stateful("set-and-reset", Simple, "SET statement_timeout = '5s';\n" + Read + "RESET statement_timeout;\n"),
+            Stateful(
+                "set-and-reset",
+                Simple,
+                "SET statement_timeout = '5s';\n" + ReadSql + "RESET statement_timeout;\n"
+            ),
         ];
 
-    private static Habit[] Routines() =>
+    private static Habit[] RoutineHabits() =>
         [
             new(
                 "procedure",

@@ -26,8 +26,8 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         CancellationToken cancellation
     )
     {
-        var begin = Stopwatch.GetTimestamp();
-        var end = begin + (seconds * Stopwatch.Frequency);
+        var startedAt = Stopwatch.GetTimestamp();
+        var end = startedAt + (seconds * Stopwatch.Frequency);
 
         // One blocking thread per client has the lowest overhead.
         var logins = await Task.WhenAll(
@@ -35,19 +35,19 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
                 .Range(0, clients)
                 .Select(_ =>
                     Task.Factory.StartNew(
-                        () => Repeat(target, end, cancellation),
+                        () => RepeatLogins(target, end, cancellation),
                         cancellation,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
                     )
                 )
         );
-        var took = Stopwatch.GetElapsedTime(begin);
+        var elapsed = Stopwatch.GetElapsedTime(startedAt);
         var total = logins.Sum();
-        return new PgbenchOutput(total, 0, total / took.TotalSeconds, clients * took.TotalMilliseconds / total);
+        return new PgbenchOutput(total, 0, total / elapsed.TotalSeconds, clients * elapsed.TotalMilliseconds / total);
     }
 
-    private long Repeat(BenchTarget target, long end, CancellationToken cancellation)
+    private long RepeatLogins(BenchTarget target, long end, CancellationToken cancellation)
     {
         var buffer = new byte[16 * 1024];
         ArrayBufferWriter<byte> output = new();
@@ -75,7 +75,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         socket.Connect(postgres.Host, target.Port);
 
         // Direct connections to the database do not use TLS.
-        using Stream stream = tls && target.Pid is not null ? Encrypt(socket, buffer) : new NetworkStream(socket);
+        using Stream stream = tls && target.Pid is not null ? StartTls(socket, buffer) : new NetworkStream(socket);
         using MessageAssembler messages = new(buffer.Length);
         BackendLogin login = new(ServerCredentials.FromPassword(postgres.User, postgres.UserPassword), _keys);
         output.ResetWrittenCount();
@@ -88,7 +88,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         {
             stream.Write(output.WrittenSpan);
             output.ResetWrittenCount();
-            step = Answer(stream, buffer, messages, login, output);
+            step = ReadLoginStep(stream, buffer, messages, login, output);
         }
 
         if (login.Failure is { } failure)
@@ -98,7 +98,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
     }
 
     /// <summary>Reads until there is a response to send or the login has finished.</summary>
-    private static LoginStep Answer(
+    private static LoginStep ReadLoginStep(
         Stream stream,
         byte[] buffer,
         MessageAssembler messages,
@@ -127,7 +127,7 @@ internal sealed class LoginClients(ScratchPostgres postgres, bool tls)
         return step;
     }
 
-    private static SslStream Encrypt(Socket socket, byte[] buffer)
+    private static SslStream StartTls(Socket socket, byte[] buffer)
     {
         ArrayBufferWriter<byte> request = new();
         FrontendMessages.WriteSslRequest(request);

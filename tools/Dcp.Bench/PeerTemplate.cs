@@ -14,7 +14,7 @@ internal sealed record PeerTemplate(
     IReadOnlyList<(string Name, string Text)> Files
 )
 {
-    private const string FileMark = "--- ";
+    private const string FilePrefix = "--- ";
 
     /// <exception cref="BenchException">The file cannot be read, or has no command.</exception>
     public static PeerTemplate Read(string path)
@@ -33,8 +33,8 @@ internal sealed record PeerTemplate(
         List<(string Name, StringBuilder Text)> files = [];
         foreach (var line in text.Split('\n').Select(line => line.TrimEnd('\r')))
         {
-            if (line.StartsWith(FileMark, StringComparison.Ordinal))
-                files.Add((line[FileMark.Length..].Trim(), new StringBuilder()));
+            if (line.StartsWith(FilePrefix, StringComparison.Ordinal))
+                files.Add((line[FilePrefix.Length..].Trim(), new StringBuilder()));
             else if (files.Count > 0)
                 files[^1].Text.Append(line).Append('\n');
             else if (line.Split('=', 2, StringSplitOptions.TrimEntries) is [var name and not ['#', ..], var value])
@@ -54,11 +54,11 @@ internal sealed record PeerTemplate(
     /// <exception cref="Workload.Database.DatabaseUnavailableException">The program is missing.</exception>
     internal async Task<BenchProgram> ToProgramAsync(CancellationToken cancellation)
     {
-        var version = Words(VersionCommand) is [_, ..] command
-            ? $"{Name}: {await BenchProgram.FirstLineAsync(cancellation, command)}"
+        var version = SplitWords(VersionCommand) is [_, ..] command
+            ? $"{Name}: {await BenchProgram.ReadFirstLineAsync(cancellation, command)}"
             : Name;
-        return new BenchProgram(Name, version, Words(Command), Files);
+        return new BenchProgram(Name, version, SplitWords(Command), Files);
     }
 
-    private static string[] Words(string command) => command.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    private static string[] SplitWords(string command) => command.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 }

@@ -7,7 +7,7 @@ namespace Dcp.Bench;
 /// <summary>Runs pgbench against the scratch database, directly or through a pooler.</summary>
 internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, CancellationToken cancellation)
 {
-    private static readonly int s_mostThreads = Math.Min(new ProcFiles().Cores(), 4);
+    private static readonly int s_maxThreads = Math.Min(new ProcFiles().Cores(), 4);
 
     private readonly LoginClients _logins = new(postgres, options.Tls);
 
@@ -20,7 +20,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         await RunAsync(postgres.Port, tls: false, "-i", "-q", "-s", $"{options.Scale}");
         using PgbenchFiles files = new();
         var script = Path.Combine(files.Directory, "prepare.sql");
-        foreach (var sql in options.Works.Select(BenchWork.Preparation).OfType<string>())
+        foreach (var sql in options.Works.Select(BenchWorkloads.GetSetupSql).OfType<string>())
         {
             await File.WriteAllTextAsync(script, sql, cancellation);
             await RunAsync(postgres.Port, tls: false, "-n", "-t", "1", "-f", script);
@@ -31,7 +31,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
     /// <exception cref="BenchException">pgbench or a login failed.</exception>
     public async Task<BenchSample> RunAsync(
         BenchTarget target,
-        string work,
+        string workload,
         string mode,
         int clients,
         int seconds,
@@ -39,18 +39,18 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
     )
     {
         using PgbenchFiles files = new();
-        var (before, databaseBefore) = (target.ReadCpu(), BenchTarget.ReadCpuOf(postgres.Pid));
+        var (before, databaseBefore) = (target.ReadCpu(), BenchTarget.ReadProcessCpu(postgres.Pid));
         var report =
-            work == BenchWork.Login
+            workload == BenchWorkloads.Login
                 ? await _logins.RunAsync(target, clients, seconds, cancellation)
-                : PgbenchOutput.Parse(await RunScriptAsync(target, work, mode, clients, seconds, latency, files));
+                : PgbenchOutput.Parse(await RunScriptAsync(target, workload, mode, clients, seconds, latency, files));
         var cpu = target.ReadCpu() - before;
-        var databaseCpu = BenchTarget.ReadCpuOf(postgres.Pid) - databaseBefore;
+        var databaseCpu = BenchTarget.ReadProcessCpu(postgres.Pid) - databaseBefore;
 
         // pgbench reports no rate if no transaction completed.
         if (report is null)
             throw new BenchException($"no transactions completed in {seconds} s");
-        var percentiles = latency ? files.Read() : null;
+        var percentiles = latency ? files.ReadLatencies() : null;
         return new BenchSample(
             report.Transactions,
             report.Failed,
@@ -66,7 +66,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
 
     private async Task<string> RunScriptAsync(
         BenchTarget target,
-        string work,
+        string workload,
         string mode,
         int clients,
         int seconds,
@@ -76,9 +76,9 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
     {
         List<string> arguments =
         [
-            .. await BenchWork.ArgumentsAsync(work, options.Scale, files.Directory, cancellation),
+            .. await BenchWorkloads.CreateArgumentsAsync(workload, options.Scale, files.Directory, cancellation),
         ];
-        var threads = Math.Min(clients, s_mostThreads);
+        var threads = Math.Min(clients, s_maxThreads);
         arguments.AddRange($"-n -M {mode} -c {clients} -j {threads} -T {seconds}".Split(' '));
         if (options.Connect)
             arguments.Add("-C");
@@ -101,10 +101,10 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
         info.Environment["PGPASSWORD"] = postgres.UserPassword;
         info.Environment["PGSSLMODE"] = tls ? "require" : "disable";
         var (exitCode, output, error) = await ExternalProgram.RunAsync(info, cancellation);
-        return exitCode == 0 ? output : throw new BenchException(Complaint(error));
+        return exitCode == 0 ? output : throw new BenchException(SummarizeError(error));
     }
 
-    private static string Complaint(string error)
+    private static string SummarizeError(string error)
     {
         var lines = error.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         return lines.FirstOrDefault(line => line.Contains("error", StringComparison.OrdinalIgnoreCase))

@@ -13,7 +13,7 @@ internal sealed class PgbenchFiles : IDisposable
     public string Prefix => Path.Combine(_directory, "log");
 
     /// <summary>Latency percentiles and maximum, in milliseconds; null if no transaction was logged.</summary>
-    public (double P50, double P99, double Longest)? Read()
+    public (double P50, double P99, double Longest)? ReadLatencies()
     {
         List<int> microseconds =
         [
@@ -22,10 +22,10 @@ internal sealed class PgbenchFiles : IDisposable
         if (microseconds.Count == 0)
             return null;
         microseconds.Sort();
-        return (At(0.50), At(0.99), At(1));
+        return (Percentile(0.50), Percentile(0.99), Percentile(1));
 
-        double At(double part) =>
-            microseconds[Math.Min(microseconds.Count - 1, (int)(part * microseconds.Count))] / 1000.0;
+        double Percentile(double fraction) =>
+            microseconds[Math.Min(microseconds.Count - 1, (int)(fraction * microseconds.Count))] / 1000.0;
     }
 
     public void Dispose() => System.IO.Directory.Delete(_directory, recursive: true);

@@ -40,22 +40,22 @@ internal static class Poolers
         if (name == BenchOptions.PgBouncer)
         {
             var program = options.PgBouncerPath ?? FindPgBouncer();
-            var version = await BenchProgram.FirstLineAsync(cancellation, program, "--version");
+            var version = await BenchProgram.ReadFirstLineAsync(cancellation, program, "--version");
             return new BenchProgram(name, version, [program, "{directory}/bench.ini"], ("bench.ini", Ini), users);
         }
 
         var (records, setting) =
-            name == BenchOptions.DcpByOpenSsl ? (" (tls_records = openssl)", "tls_records = openssl\n") : ("", "");
-        return OwnProgram.Serve(("bench.ini", Ini + setting), users) with
+            name == BenchOptions.DcpWithOpenSsl ? (" (tls_records = openssl)", "tls_records = openssl\n") : ("", "");
+        return DcpExecutable.Serve(("bench.ini", Ini + setting), users) with
         {
             Name = name,
-            Version = OwnProgram.Version + records,
+            Version = DcpExecutable.Version + records,
         };
     }
 
     /// <summary>Fills in a pooler's template values for this benchmark and database.</summary>
     /// <param name="port">Overrides the database's port.</param>
-    internal static BenchProgram For(
+    internal static BenchProgram Configure(
         this BenchProgram pooler,
         BenchOptions options,
         ScratchPostgres postgres,

@@ -7,12 +7,12 @@ namespace Dcp.Bench;
 internal sealed record Spread(double Median, double Min, double Max)
 {
     /// <exception cref="ArgumentException">There are no values.</exception>
-    public static Spread Of(IEnumerable<double> values) =>
-        Figure.OfAll([.. values]) is { } figure
-            ? new Spread(figure.Median, figure.Low, figure.High)
+    public static Spread From(IEnumerable<double> values) =>
+        RoundStats.FromValues([.. values]) is { } selector
+            ? new Spread(selector.Median, selector.Low, selector.High)
             : throw new ArgumentException("At least one value is required.", nameof(values));
 
-    public static Spread Of<T>(IEnumerable<T> samples, Func<T, double> figure) => Of(samples.Select(figure));
+    public static Spread From<T>(IEnumerable<T> samples, Func<T, double> selector) => From(samples.Select(selector));
 
     /// <summary>For example, <c>1.05 (1.01-1.10)</c>.</summary>
     public string Format(string format)

@@ -12,12 +12,12 @@ internal static class DemoDatabase
     public const string Cockroach = "cockroach";
     public const string Postgres = "postgres";
 
-    /// <param name="tell">Receives a message if PostgreSQL must be downloaded first.</param>
+    /// <param name="report">Receives a message if PostgreSQL must be downloaded first.</param>
     /// <exception cref="BadInputException">The name or the URI is invalid.</exception>
     /// <exception cref="DatabaseUnavailableException">No database is available, or it does not start.</exception>
     public static async Task<IWorkloadDatabase> StartAsync(
         DemoOptions options,
-        Action<string> tell,
+        Action<string> report,
         CancellationToken cancellation
     )
     {
@@ -35,13 +35,13 @@ internal static class DemoDatabase
         var program = options.Database == Postgres ? null : Find(options);
         if (program is not null)
             return await ScratchCockroach.StartAsync(program, cancellation);
-        ScratchPostgresOptions postgres = new() { MaxConnections = options.MostConnections };
-        if (!PostgresPrograms.AreThere)
+        ScratchPostgresOptions postgres = new() { MaxConnections = options.MaxConnections };
+        if (!PostgresPrograms.AreInstalled)
         {
-            tell($"not found, downloading it to {OwnPostgres.Folder} (nothing is installed)");
+            report($"not found, downloading it to {PostgresDownloader.InstallDirectory} (nothing is installed)");
             try
             {
-                _ = await OwnPostgres.FetchAsync(cancellation);
+                _ = await PostgresDownloader.DownloadAsync(cancellation);
             }
             catch (DatabaseUnavailableException e)
             {

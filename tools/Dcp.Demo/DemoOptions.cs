@@ -26,7 +26,7 @@ internal sealed record DemoOptions
     public required long Flights { get; init; }
 
     /// <summary>Directory for results and report.</summary>
-    public required string Out { get; init; }
+    public required string OutputPath { get; init; }
 
     /// <summary>
     /// URI of an existing database, or the kind of database to start; null to choose by what is installed.
@@ -37,7 +37,7 @@ internal sealed record DemoOptions
     public string? Binary { get; init; }
 
     /// <summary>The largest number of clients in any run.</summary>
-    public int MostConnections => Steps.Append(Connections).Max();
+    public int MaxConnections => Steps.Append(Connections).Max();
 
     /// <summary>The command line that repeats this demo, with all defaults spelled out and no passwords.</summary>
     public string Command =>

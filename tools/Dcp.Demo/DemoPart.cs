@@ -7,12 +7,12 @@ namespace Dcp.Demo;
 /// <param name="Name">Used in run names; empty for the main comparison.</param>
 /// <param name="Title">Description for the progress display.</param>
 /// <param name="HasControl">True if the first round repeats the direct run to measure run-to-run variation.</param>
-internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasControl, RunOptions Work)
+internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasControl, RunOptions BaseOptions)
 {
     /// <summary>
     /// Each run of the main comparison starts with fresh data, because small differences matter there.
     /// </summary>
-    public bool IsFresh => Name.Length == 0;
+    public bool NeedsFreshData => Name.Length == 0;
 
     /// <summary>Each cycle reads one row by ID, with no updates and no think time.</summary>
     private static readonly Dictionary<string, string> TinyReads = new()
@@ -51,7 +51,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             "Comparison",
             options.Rounds,
             NeedsControl(options),
-            Basic(options) with
+            CreateBaseOptions(options) with
             {
                 Connections = options.Connections,
                 Iterations = options.Iterations,
@@ -68,7 +68,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             "By number of clients",
             1,
             HasControl: false,
-            Levels(
+            CreateStepOptions(
                 options,
                 options.Steps.Any(step => step != options.Connections)
                     ? [.. options.Steps.Where(step => step != options.Connections)]
@@ -87,7 +87,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             "Pooling overhead",
             options.Rounds,
             options.Rounds > 1 && NeedsControl(options),
-            Levels(options, [options.Steps.Min()]) with
+            CreateStepOptions(options, [options.Steps.Min()]) with
             {
                 Title = "Pooling overhead: few clients, single-row reads",
                 Arguments = TinyReads,
@@ -106,7 +106,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             "At a fixed rate",
             1,
             HasControl: false,
-            Basic(options) with
+            CreateBaseOptions(options) with
             {
                 Connections = Math.Max(1, options.Connections / 4),
                 Duration = options.Duration,
@@ -116,8 +116,8 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             }
         );
 
-    private static RunOptions Levels(DemoOptions options, IReadOnlyList<int> steps) =>
-        Basic(options) with
+    private static RunOptions CreateStepOptions(DemoOptions options, IReadOnlyList<int> steps) =>
+        CreateBaseOptions(options) with
         {
             Steps = steps,
 
@@ -127,7 +127,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             WarmUp = options.Duration / 6,
         };
 
-    private static RunOptions Basic(DemoOptions options) =>
+    private static RunOptions CreateBaseOptions(DemoOptions options) =>
         new()
         {
             Workload = DemoProgram.WorkloadName,
@@ -138,7 +138,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             Prepare = false,
         };
 
-    public string RunName(bool isManaged, bool isControl, int round)
+    public string GetRunName(bool isManaged, bool isControl, int round)
     {
         var target = isManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget;
         return $"{DemoProgram.WorkloadName}{(Name.Length == 0 ? "" : $".{Name}")}.{target}"

@@ -26,26 +26,28 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
 
     /// <summary>Validates the options before a database is started.</summary>
     /// <exception cref="BadInputException">An option is invalid.</exception>
-    public static void Check(DemoOptions options)
+    public static void Validate(DemoOptions options)
     {
         foreach (var part in (DemoPart[])[DemoPart.Comparison(options), DemoPart.Clients(options)])
-            RunPlan.Check(part.Work with { Uri = "postgresql://demo" });
+            RunPlan.Create(part.BaseOptions with { Uri = "postgresql://demo" });
     }
 
     /// <returns>All runs, in the order in which they ran.</returns>
     /// <exception cref="BadInputException">An option is invalid.</exception>
-    /// <exception cref="OutsideFailedException">The database or a worker failed.</exception>
+    /// <exception cref="ExternalFailureException">The database or a worker failed.</exception>
     /// <exception cref="DatabaseUnavailableException">There is no database.</exception>
     public async Task<IReadOnlyList<RunResult>> RunAsync(CancellationToken cancellation)
     {
         await using var database = await StartDatabaseAsync(cancellation);
         await LoadAsync(database, cancellation);
         await RunPartAsync(DemoPart.Comparison(options), database, cancellation);
-        display.Say(Findings.All(RunGroup.Make(_results)[0])[0]);
+        display.WriteLine(Findings.DescribeAll(RunGroup.CreateAll(_results)[0])[0]);
         var slower = _results
             .GroupBy(run => run.Target)
-            .Min(target => Figure.Of(target.Select(run => (double?)RunFigures.CyclesPerSecond(run)))!.Value.Median);
-        await RunInTurnAsync(DemoPart.Clients(options), database, cancellation);
+            .Min(target =>
+                RoundStats.From(target.Select(run => (double?)RunMetrics.CyclesPerSecond(run)))!.Value.Median
+            );
+        await RunInterleavedAsync(DemoPart.Clients(options), database, cancellation);
         await RunPartAsync(DemoPart.Rate(options, slower), database, cancellation);
         await RunPartAsync(DemoPart.Tiny(options), database, cancellation);
         return _results;
@@ -68,14 +70,14 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     {
         var step = display.Begin("Data");
         Dictionary<string, string> sizes = new() { ["flights"] = $"{options.Flights}" };
-        var took = await new WorkloadSetup(time).RunAsync(
+        var elapsed = await new WorkloadSetup(time).RunAsync(
             WorkloadName,
             database.UserUri.OriginalString,
             sizes,
             new LoadProgress(step),
             cancellation
         );
-        step.End($"{options.Flights:#,0} flights in {took.TotalSeconds:0.0} s");
+        step.End($"{options.Flights:#,0} flights in {elapsed.TotalSeconds:0.0} s");
     }
 
     /// <summary>Runs a part in rounds, rotating the order of the targets.</summary>
@@ -91,9 +93,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             for (var index = 0; index < targets.Length; index++)
             {
                 var (isManaged, isControl) = targets[(index + round - 1) % targets.Length];
-                var work = part.Work with
+                var runOptions = part.BaseOptions with
                 {
-                    RunName = part.RunName(isManaged, isControl, round),
+                    RunName = part.GetRunName(isManaged, isControl, round),
                     Round = round,
                     IsControl = isControl,
                     Target = isManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget,
@@ -104,7 +106,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                     : isControl ? "direct again"
                     : "direct";
                 var title = part.Rounds == 1 ? $"{part.Title}, {where}" : $"{part.Title}, round {round}, {where}";
-                _results.Add(await RunOneAsync(title, work, database, isManaged, part.IsFresh, cancellation));
+                _results.Add(
+                    await RunOneAsync(title, runOptions, database, isManaged, part.NeedsFreshData, cancellation)
+                );
             }
         }
     }
@@ -113,45 +117,56 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     /// Runs a part of one round in which the targets take turns at each number of clients, so that other load on the
     /// machine affects both.
     /// </summary>
-    private async Task RunInTurnAsync(DemoPart part, IWorkloadDatabase database, CancellationToken cancellation)
+    private async Task RunInterleavedAsync(DemoPart part, IWorkloadDatabase database, CancellationToken cancellation)
     {
-        Turn[] turns = [new(false), new(true)];
-        foreach (var (index, connections) in part.Work.Steps.Index())
+        TargetResults[] allResults = [new(false), new(true)];
+        foreach (var (index, connections) in part.BaseOptions.Steps.Index())
         {
-            foreach (var turn in index % 2 == 0 ? turns : turns.Reverse())
+            foreach (var targetResults in index % 2 == 0 ? allResults : allResults.Reverse())
             {
-                if (turn.Failure is not null)
+                if (targetResults.Failure is not null)
                     continue;
-                var work = part.Work with
+                var runOptions = part.BaseOptions with
                 {
                     Steps = [],
                     Connections = connections,
-                    RunName = part.RunName(turn.IsManaged, isControl: false, round: 1),
+                    RunName = part.GetRunName(targetResults.IsManaged, isControl: false, round: 1),
                     Round = 1,
-                    Target = turn.IsManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget,
+                    Target = targetResults.IsManaged ? RunGroup.ManagedTarget : RunGroup.DirectTarget,
                     Seed = _seed + 1,
                 };
-                var title = $"{part.Title}, {(turn.IsManaged ? "through dcp" : "direct")}";
+                var title = $"{part.Title}, {(targetResults.IsManaged ? "through dcp" : "direct")}";
                 try
                 {
-                    turn.Levels.Add(
-                        await RunOneAsync(title, work, database, turn.IsManaged, part.IsFresh, cancellation)
+                    targetResults.Levels.Add(
+                        await RunOneAsync(
+                            title,
+                            runOptions,
+                            database,
+                            targetResults.IsManaged,
+                            part.NeedsFreshData,
+                            cancellation
+                        )
                     );
                 }
-                catch (OutsideFailedException e) when (turn.Levels.Count > 0)
+                catch (ExternalFailureException e) when (targetResults.Levels.Count > 0)
                 {
-                    turn.Failure = $"{connections} connections: {e.Message}";
+                    targetResults.Failure = $"{connections} connections: {e.Message}";
                 }
             }
         }
 
-        _results.AddRange(turns.Select(turn => LevelMerge.Merge(turn.Levels, part.Work.Steps, turn.Failure)));
+        _results.AddRange(
+            allResults.Select(targetResults =>
+                LevelMerger.Merge(targetResults.Levels, part.BaseOptions.Steps, targetResults.Failure)
+            )
+        );
     }
 
     /// <summary>Each pooled run starts a new pooler, so its server connections are as fresh as direct ones.</summary>
     private async Task<RunResult> RunOneAsync(
         string title,
-        RunOptions work,
+        RunOptions runOptions,
         IWorkloadDatabase database,
         bool isManaged,
         bool isFresh,
@@ -160,48 +175,48 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     {
         var step = display.Begin(title);
         step.Report(0, "preparing the database");
-        if (isFresh && database is ScratchPostgres own)
-            await own.RestoreAsync(cancellation);
+        if (isFresh && database is ScratchPostgres scratch)
+            await scratch.RestoreAsync(cancellation);
         else if (isFresh)
-            await new WorkloadSetup(time).RunAgainAsync(
+            await new WorkloadSetup(time).ReloadAsync(
                 WorkloadName,
                 database.UserUri.OriginalString,
-                work.Arguments,
+                runOptions.Arguments,
                 cancellation
             );
-        await DatabaseSettling.RunAsync(
+        await DatabaseMaintenance.RunAsync(
             database.UserUri.OriginalString,
             database.AdminUri.OriginalString,
             cancellation
         );
         if (!isManaged)
-            return await MeasureAsync(step, work, database, null, cancellation);
+            return await MeasureAsync(step, runOptions, database, null, cancellation);
         await using var pool = await ManagedPool.StartAsync(
             database,
             options.PoolSize,
-            options.MostConnections,
+            options.MaxConnections,
             cancellation
         );
-        return await MeasureAsync(step, work, database, pool, cancellation);
+        return await MeasureAsync(step, runOptions, database, pool, cancellation);
     }
 
     private async Task<RunResult> MeasureAsync(
         IDemoStep step,
-        RunOptions work,
+        RunOptions runOptions,
         IWorkloadDatabase database,
         ManagedPool? pool,
         CancellationToken cancellation
     )
     {
-        work = work with
+        runOptions = runOptions with
         {
             Uri = (pool?.Uri ?? database.UserUri).OriginalString,
-            Arguments = new Dictionary<string, string>(work.Arguments)
+            Arguments = new Dictionary<string, string>(runOptions.Arguments)
             {
                 ["txn_pooling"] = pool is null ? "false" : "true",
             },
         };
-        SamplingOptions sampled = new()
+        SamplingOptions samplingOptions = new()
         {
             DatabaseUri = database.AdminUri.OriginalString,
             DatabasePid = database.Pid,
@@ -209,8 +224,8 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
             PoolerPid = pool?.Pid,
             CockroachNodes = (database as ScratchCockroach)?.HttpUris,
         };
-        await using var sampler = await RunSampling.StartAsync(sampled, time, cancellation);
-        var result = await new WorkloadRunner(time).RunAsync(work, new RunProgressLine(step), cancellation);
+        await using var sampler = await RunSampling.StartAsync(samplingOptions, time, cancellation);
+        var result = await new WorkloadRunner(time).RunAsync(runOptions, new RunProgressLine(step), cancellation);
         cancellation.ThrowIfCancellationRequested();
         result = await sampler.AddToAsync(result);
         step.End(Describe(result));
@@ -222,7 +237,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         var levels = result.Levels.Count == 0 ? [result] : result.Levels.Select(level => level.AsRun(result));
         return string.Join(
             ", ",
-            levels.Select(level => $"{level.Connections:#,0} clients {RunFigures.CyclesPerSecond(level):#,0} cycles/s")
+            levels.Select(level => $"{level.Connections:#,0} clients {RunMetrics.CyclesPerSecond(level):#,0} cycles/s")
         );
     }
 
@@ -230,7 +245,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private static partial Regex RunNames();
 
     /// <summary>Results of one target, for each number of clients so far.</summary>
-    private sealed class Turn(bool isManaged)
+    private sealed class TargetResults(bool isManaged)
     {
         public bool IsManaged => isManaged;
 

@@ -12,10 +12,10 @@ internal static class DemoSummary
         return string.Join(
             "\n\n",
             RunGroup
-                .Make(runs)
+                .CreateAll(runs)
                 .Select(group =>
                 {
-                    var findings = Findings.All(group);
+                    var findings = Findings.DescribeAll(group);
                     return group.Kind == RunKind.Work
                         ? string.Join('\n', [TextWidth.Wrap(findings[0], width), "", .. List(findings.Skip(1))])
                         : string.Join('\n', [Heading(group), .. List(findings)]);

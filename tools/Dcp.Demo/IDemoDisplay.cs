@@ -7,7 +7,7 @@ internal interface IDemoDisplay
     Task RunAsync(Func<Task> work);
 
     /// <summary>Prints a permanent line between steps. Call it only during <see cref="RunAsync"/>.</summary>
-    void Say(string text);
+    void WriteLine(string text);
 
     /// <summary>Begins a step. Call it only during <see cref="RunAsync"/>.</summary>
     IDemoStep Begin(string title);

@@ -10,7 +10,7 @@ namespace Dcp.Demo;
 internal sealed class ManagedPool : IAsyncDisposable
 {
     private const string ConsoleUser = "dcp_demo";
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     private readonly GuardedProcess _process;
 
@@ -54,7 +54,7 @@ internal sealed class ManagedPool : IAsyncDisposable
             {Quote(name)} = host={string.Join(',', uri.Hosts.Select(host => host.Host))} port={string.Join(
                 ',',
                 uri.Hosts.Select(host => host.Port)
-            )} dbname={Quote(name, '\'')}{Flavor(database)}
+            )} dbname={Quote(name, '\'')}{GetFlavorSettings(database)}
 
             [pgbouncer]
             listen_addr = 127.0.0.1
@@ -66,20 +66,20 @@ internal sealed class ManagedPool : IAsyncDisposable
             pool_mode = transaction
             default_pool_size = {poolSize}
             max_client_conn = {connections + 50}
-            server_tls_sslmode = {TlsMode(target.SslMode)}
+            server_tls_sslmode = {FormatTlsMode(target.SslMode)}
             server_tls_ca_file = {target.RootCertificate}
 
             """;
         await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), users, CancellationToken.None);
         await File.WriteAllTextAsync(Path.Combine(directory, "dcp.ini"), settings, CancellationToken.None);
         IReadOnlyList<string> command = [.. ProcessLauncher.Program, "serve", Path.Combine(directory, "dcp.ini")];
-        var process = await GuardedProcess.StartAsync(directory, owner: null, "TERM", StopLimit, command);
+        var process = await GuardedProcess.StartAsync(directory, owner: null, "TERM", StopTimeout, command);
         try
         {
             ManagedPool pool = new(
                 process,
-                MakeUri(target.Username, target.Password, port, name),
-                MakeUri(ConsoleUser, consolePassword, port, "pgbouncer")
+                CreateUri(target.Username, target.Password, port, name),
+                CreateUri(ConsoleUser, consolePassword, port, "pgbouncer")
             );
             await pool.WaitUntilReadyAsync(cancellation);
             return pool;
@@ -101,12 +101,12 @@ internal sealed class ManagedPool : IAsyncDisposable
     }
 
     /// <summary>A CockroachDB cluster that the demo started gets HTTP health checks.</summary>
-    private static string Flavor(IWorkloadDatabase database) =>
+    private static string GetFlavorSettings(IWorkloadDatabase database) =>
         database is ScratchCockroach { HttpUris: [var first, ..] }
             ? $" flavor=cockroachdb check=https://:{first.Port}/health?ready=1"
             : "";
 
-    private static string TlsMode(SslMode mode) =>
+    private static string FormatTlsMode(SslMode mode) =>
         mode switch
         {
             SslMode.VerifyCA => "verify-ca",
@@ -114,10 +114,10 @@ internal sealed class ManagedPool : IAsyncDisposable
             _ => mode.ToString().ToLowerInvariant(),
         };
 
-    private static string Quote(string? text, char mark = '"') =>
-        mark + (text ?? "").Replace($"{mark}", $"{mark}{mark}", StringComparison.Ordinal) + mark;
+    private static string Quote(string? text, char quote = '"') =>
+        quote + (text ?? "").Replace($"{quote}", $"{quote}{quote}", StringComparison.Ordinal) + quote;
 
-    private static Uri MakeUri(string? user, string? password, int port, string database) =>
+    private static Uri CreateUri(string? user, string? password, int port, string database) =>
         new(
             $"postgresql://{Uri.EscapeDataString(user ?? "")}:{Uri.EscapeDataString(password ?? "")}@127.0.0.1:{port}/"
                 + $"{Uri.EscapeDataString(database)}?sslmode=disable"

@@ -15,38 +15,40 @@ internal sealed class OutputDirectory
     private OutputDirectory(string path) => _path = path;
 
     /// <exception cref="BadInputException">The path is a file, or contains unrelated files.</exception>
-    /// <exception cref="OutsideFailedException">The directory is not writable.</exception>
+    /// <exception cref="ExternalFailureException">The directory is not writable.</exception>
     public static OutputDirectory Check(string path)
     {
         if (File.Exists(path))
             throw new BadInputException($"--out {path}: exists and is not a directory");
-        var foreign = Directory.Exists(path)
+        var unrelated = Directory.Exists(path)
             ? Directory
                 .EnumerateFileSystemEntries(path)
                 .Select(Path.GetFileName)
-                .FirstOrDefault(name => !ReportDirectory.FileNames.Contains(name) && !IsRun(name!))
+                .FirstOrDefault(name => !ReportDirectory.FileNames.Contains(name) && !IsRunFile(name!))
             : null;
-        if (foreign is not null)
+        if (unrelated is not null)
             throw new BadInputException(
-                $"--out {path}: '{foreign}' was not created by the demo; use a new or empty directory"
+                $"--out {path}: '{unrelated}' was not created by the demo; use a new or empty directory"
             );
         RequireWritable(path);
         return new OutputDirectory(path);
     }
 
     /// <summary>Writes the results and the report, and returns the report's path.</summary>
-    /// <exception cref="OutsideFailedException">The directory cannot be written.</exception>
+    /// <exception cref="ExternalFailureException">The directory cannot be written.</exception>
     public string Write(params IReadOnlyList<RunResult> results)
     {
         try
         {
             Directory.CreateDirectory(_path);
             foreach (var result in results)
-                RunResultFile.Write(RunResultFile.PathFor(_path, result.RunName), result);
+                RunResultFile.Write(RunResultFile.GetPath(_path, result.RunName), result);
 
             // Leftover runs of the previous demo would otherwise appear in this report.
             HashSet<string> written = [.. results.Select(result => result.RunName + RunResultFile.Extension)];
-            foreach (var old in Directory.EnumerateFiles(_path).Where(file => IsRun(Path.GetFileName(file))).ToArray())
+            foreach (
+                var old in Directory.EnumerateFiles(_path).Where(file => IsRunFile(Path.GetFileName(file))).ToArray()
+            )
             {
                 if (!written.Contains(Path.GetFileName(old)))
                     File.Delete(old);
@@ -56,11 +58,11 @@ internal sealed class OutputDirectory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Failed(_path, e);
+            throw CreateError(_path, e);
         }
     }
 
-    private static bool IsRun(string file) =>
+    private static bool IsRunFile(string file) =>
         file.EndsWith(RunResultFile.Extension, StringComparison.Ordinal)
         && DemoProgram.IsRunName(file[..^RunResultFile.Extension.Length]);
 
@@ -69,9 +71,13 @@ internal sealed class OutputDirectory
     /// </summary>
     private static void RequireWritable(string path)
     {
-        List<string> made = [];
-        for (var at = Path.GetFullPath(path); at is not null && !Directory.Exists(at); at = Path.GetDirectoryName(at))
-            made.Add(at);
+        List<string> newDirectories = [];
+        for (
+            var current = Path.GetFullPath(path);
+            current is not null && !Directory.Exists(current);
+            current = Path.GetDirectoryName(current)
+        )
+            newDirectories.Add(current);
         try
         {
             Directory.CreateDirectory(path);
@@ -87,16 +93,16 @@ internal sealed class OutputDirectory
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Failed(path, e);
+            throw CreateError(path, e);
         }
         finally
         {
-            foreach (var directory in made.Where(Directory.Exists))
+            foreach (var directory in newDirectories.Where(Directory.Exists))
                 Directory.Delete(directory);
         }
     }
 
-    private static OutsideFailedException Failed(string path, Exception e) =>
+    private static ExternalFailureException CreateError(string path, Exception e) =>
         new(
             $"--out {path} cannot be written: {e switch { UnauthorizedAccessException => "permission denied", DirectoryNotFoundException or FileNotFoundException => "cannot create the directory", _ => e.Message }}",
             e

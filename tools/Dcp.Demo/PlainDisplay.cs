@@ -3,13 +3,13 @@ namespace Dcp.Demo;
 /// <summary>Progress for logs and pipes: a line at most every five seconds, and one when a step ends.</summary>
 internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemoDisplay
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
 
     private readonly long _start = time.GetTimestamp();
 
     public Task RunAsync(Func<Task> work) => work();
 
-    public void Say(string text)
+    public void WriteLine(string text)
     {
         lock (output)
             output.WriteLine(text);
@@ -25,13 +25,13 @@ internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemo
 
     private sealed class Step(PlainDisplay display, string title) : IDemoStep
     {
-        private long _last = display._start;
+        private long _lastReportAt = display._start;
 
         public void Report(double? fraction, string detail)
         {
-            if (display.TimeSince(_last) < Period)
+            if (display.TimeSince(_lastReportAt) < ReportInterval)
                 return;
-            _last = display.Now;
+            _lastReportAt = display.Now;
             display.Write(title, fraction is { } part ? $"{part:0 %}, {detail}" : detail);
         }
 

@@ -23,7 +23,7 @@ internal sealed class TerminalDisplay(IAnsiConsole console) : IDemoDisplay
                 await work();
             });
 
-    public void Say(string text) => console.WriteLine(text);
+    public void WriteLine(string text) => console.WriteLine(text);
 
     public IDemoStep Begin(string title) =>
         new Step((_context ?? throw new InvalidOperationException("No display is running.")).AddTask(title), title);

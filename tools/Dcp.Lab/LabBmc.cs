@@ -32,7 +32,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
             using StreamReader reader = new(client.GetStream());
             await using StreamWriter writer = new(client.GetStream()) { AutoFlush = true };
             var words = (await reader.ReadLineAsync() ?? "").Split(' ');
-            await writer.WriteLineAsync(await AnswerAsync(words));
+            await writer.WriteLineAsync(await HandleAsync(words));
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -40,7 +40,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
         }
     }
 
-    private async Task<string> AnswerAsync(string[] words)
+    private async Task<string> HandleAsync(string[] words)
     {
         if (words is ["ping", ..])
             return "ok";
@@ -52,11 +52,11 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
             switch (action)
             {
                 case "status":
-                    return host.Init is null ? "off" : "on";
+                    return host.InitPid is null ? "off" : "on";
                 case "on":
                     await host.BootAsync();
                     return "ok";
-                case "off" or "reboot" when File.Exists(lab.RefuseFencing):
+                case "off" or "reboot" when File.Exists(lab.RefuseFencingFile):
                     FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, Done: false));
                     return "error: refused";
                 case "off" or "reboot":

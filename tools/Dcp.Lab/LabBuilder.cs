@@ -3,19 +3,19 @@ using Dcp.Cluster;
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Corosync;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Real;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Lab;
 
 /// <summary>
 /// Creates a lab's directory, switch, client, database, BMC and hosts, and waits until the VIP responds.
 /// </summary>
-internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> say, TimeProvider clock)
+internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> log, TimeProvider clock)
 {
-    private static readonly TimeSpan s_databaseLimit = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan s_addressLimit = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan s_settleLimit = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_databaseTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_addressTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
     private static readonly string[] s_logs =
     [
         "boot.log",
@@ -24,23 +24,23 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         "log/corosync.out",
         "log/pacemakerd.out",
     ];
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The time from powering on the hosts until one of them holds the VIP.</summary>
-    internal TimeSpan StartToAddress { get; private set; }
+    internal TimeSpan TimeToVip { get; private set; }
 
     /// <exception cref="ClusterException">A requirement is missing, or a step failed. Nothing is left
     /// behind.</exception>
     internal async Task<LabHosts> BuildAsync(CancellationToken cancellation)
     {
-        if (await LabRequirements.MissingAsync() is { } missing)
+        if (await LabRequirements.FindMissingAsync() is { } missing)
             throw new ClusterException(missing);
-        if (lab.Exists && new LabSwitch(lab).Init is not null)
+        if (lab.Exists && new LabSwitch(lab).InitPid is not null)
             throw new ClusterInputException($"lab '{lab.Name}' is already running; remove it with 'dcp lab down'");
         await LabCleaner.CleanAsync(lab, clock);
         try
         {
-            return await MakeAsync(cancellation);
+            return await CreateAsync(cancellation);
         }
         catch
         {
@@ -49,7 +49,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         }
     }
 
-    private async Task<LabHosts> MakeAsync(CancellationToken cancellation)
+    private async Task<LabHosts> CreateAsync(CancellationToken cancellation)
     {
         WriteFiles();
         LabSwitch network = new(lab);
@@ -59,11 +59,11 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         await LabProcesses.StartAsync(
             lab,
             $"{lab.Root}/bmc.log",
-            network.Inside([.. OwnCommand.Words, "lab", "bmc", "--name", lab.Name])
+            network.WrapCommand([.. SelfCommand.Arguments, "lab", "bmc", "--name", lab.Name])
         );
-        say("preparing the database");
+        log("preparing the database");
         await PrepareDatabaseAsync(hosts, cancellation);
-        say($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
+        log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
         var conf = CorosyncConf.Write(
             lab.Name,
             LabPlan.Nodes(info.Nodes),
@@ -75,25 +75,25 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         foreach (var host in hosts.Nodes)
         {
             host.Install(conf, key, cib, LabPlan.PoolerConfig(info));
-            await host.OwnAsync();
+            await host.ChangeOwnerAsync();
         }
 
-        var began = clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         await Task.WhenAll(hosts.Nodes.Select(host => host.BootAsync()));
-        while (hosts.Holders().Count == 0)
+        while (hosts.GetVipHolders().Count == 0)
         {
-            if (clock.GetElapsedTime(began) > s_addressLimit)
+            if (clock.GetElapsedTime(startedAt) > s_addressTimeout)
                 throw new ClusterException(
-                    $"no host started the VIP within {s_addressLimit.TotalSeconds} s: "
-                        + $"{await hosts.TroubleAsync(cancellation)}{Logs(hosts)}"
+                    $"no host started the VIP within {s_addressTimeout.TotalSeconds} s: "
+                        + $"{await hosts.FindProblemAsync(cancellation)}{ReadLogs(hosts)}"
                 );
-            await Task.Delay(s_poll, clock, cancellation);
+            await Task.Delay(s_pollInterval, clock, cancellation);
         }
 
-        StartToAddress = clock.GetElapsedTime(began);
-        await hosts.SettleAsync(s_settleLimit, cancellation);
-        await SpreadAsync(hosts, cancellation);
-        await new LabDoors(lab).StartAsync(network);
+        TimeToVip = clock.GetElapsedTime(startedAt);
+        await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
+        await BalanceVipsAsync(hosts, cancellation);
+        await new LabPortForwarder(lab).StartAsync(network);
         return hosts;
     }
 
@@ -101,22 +101,22 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     /// Spreads the VIPs over the hosts. The first hosts to be ready got them all, and Pacemaker does not rebalance
     /// them.
     /// </summary>
-    private static async Task SpreadAsync(LabHosts hosts, CancellationToken cancellation)
+    private static async Task BalanceVipsAsync(LabHosts hosts, CancellationToken cancellation)
     {
         // This order keeps the first VIP in place and moves the others at most once.
         for (var i = 1; i < hosts.Vips.Count; i++)
         {
-            if (hosts.Nodes.FirstOrDefault(host => host.Holds(hosts.Vips[i])) is not { } holder)
+            if (hosts.Nodes.FirstOrDefault(host => host.HasAddress(hosts.Vips[i])) is not { } holder)
                 continue;
-            if (CountOf(holder) <= hosts.Nodes.Min(CountOf) + 1)
+            if (CountVips(holder) <= hosts.Nodes.Min(CountVips) + 1)
                 continue;
-            string[] move = [.. OwnCommand.Words, "cluster", "move", ResourceNames.Vip(i)];
-            if (await holder.RunAsync(move, s_settleLimit, cancellation) is { Ok: false } result)
-                throw new ClusterException($"cannot spread the VIPs over the hosts: {result.Complaint}");
-            await hosts.SettleAsync(s_settleLimit, cancellation);
+            string[] move = [.. SelfCommand.Arguments, "cluster", "move", ResourceNames.Vip(i)];
+            if (await holder.RunAsync(move, s_settleTimeout, cancellation) is { Ok: false } result)
+                throw new ClusterException($"cannot spread the VIPs over the hosts: {result.ErrorMessage}");
+            await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
         }
 
-        int CountOf(LabHost host) => hosts.Vips.Count(host.Holds);
+        int CountVips(LabHost host) => hosts.Vips.Count(host.HasAddress);
     }
 
     private void WriteFiles()
@@ -140,7 +140,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             source.CopyTo(target);
         }
 
-        WriteProgram($"{lab.Layers}/usr/sbin/{LabPlan.FenceAgent}", OwnCommand.Script("lab", "fence"));
+        WriteProgram($"{lab.Layers}/usr/sbin/{LabPlan.FenceAgent}", SelfCommand.CreateExecScript("lab", "fence"));
         AgentScripts.Write($"{lab.Layers}/usr/lib/ocf/resource.d");
     }
 
@@ -158,7 +158,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     {
         List<string> command =
         [
-            .. OwnCommand.Words,
+            .. SelfCommand.Arguments,
             "lab",
             "sql",
             "postgres",
@@ -166,12 +166,12 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             LabPlan.DatabaseAddress.ToString(),
             LabPlan.DatabasePort.ToString(CultureInfo.InvariantCulture),
         ];
-        var began = clock.GetTimestamp();
-        while (await RunAsync("select 1", Tool.DefaultLimit) is { Ok: false } result)
+        var startedAt = clock.GetTimestamp();
+        while (await RunAsync("select 1", ExternalTool.DefaultTimeout) is { Ok: false } result)
         {
-            if (clock.GetElapsedTime(began) > s_databaseLimit)
+            if (clock.GetElapsedTime(startedAt) > s_databaseTimeout)
                 throw Failure("failed to start", result);
-            await Task.Delay(s_poll, clock, cancellation);
+            await Task.Delay(s_pollInterval, clock, cancellation);
         }
 
         // Do not retry: a statement that timed out may have succeeded, and would then fail on every attempt.
@@ -182,7 +182,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         ];
         foreach (var statement in statements)
         {
-            if (await RunAsync(statement, s_databaseLimit) is { Ok: false } result)
+            if (await RunAsync(statement, s_databaseTimeout) is { Ok: false } result)
                 throw Failure("could not be initialized", result);
         }
 
@@ -190,10 +190,10 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             hosts.Client.RunAsync([.. command, sql], limit, cancellation);
 
         ClusterException Failure(string what, ToolResult result) =>
-            new($"the database {what}: {result.Complaint}{Tail(lab.HostDirectory(LabPlan.Database))}");
+            new($"the database {what}: {result.ErrorMessage}{Tail(lab.HostDirectory(LabPlan.Database))}");
     }
 
-    private static string Logs(LabHosts hosts) =>
+    private static string ReadLogs(LabHosts hosts) =>
         string.Concat(hosts.Nodes.Select(host => Tail(Path.GetDirectoryName(host.LogDirectory)!)));
 
     private static string Tail(string directory) =>

@@ -1,5 +1,5 @@
 using Dcp.Cluster;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
@@ -9,52 +9,52 @@ namespace Dcp.Lab;
 /// </summary>
 internal static class LabCleaner
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Returns the number of processes that were terminated.</summary>
     /// <exception cref="ClusterException">Something could not be removed; the message names it.</exception>
     internal static async Task<int> CleanAsync(LabDirectory lab, TimeProvider clock)
     {
-        HashSet<int> ended = [];
+        HashSet<int> terminated = [];
         for (
-            var began = clock.GetTimestamp();
-            LabProcesses.OfLab(lab) is { Count: > 0 } rest;
-            await Task.Delay(s_poll, clock)
+            var startedAt = clock.GetTimestamp();
+            LabProcesses.FindInLab(lab) is { Count: > 0 } remaining;
+            await Task.Delay(s_pollInterval, clock)
         )
         {
-            if (clock.GetElapsedTime(began) > s_limit)
-                throw new ClusterException($"cannot kill these lab processes: {string.Join(' ', rest)}");
-            foreach (var pid in rest)
+            if (clock.GetElapsedTime(startedAt) > s_timeout)
+                throw new ClusterException($"cannot kill these lab processes: {string.Join(' ', remaining)}");
+            foreach (var pid in remaining)
             {
                 ProcessSignal.Send(pid, ProcessSignal.Kill);
-                ended.Add(pid);
+                terminated.Add(pid);
             }
         }
 
-        for (var began = clock.GetTimestamp(); lab.Exists; await Task.Delay(s_poll, clock))
+        for (var startedAt = clock.GetTimestamp(); lab.Exists; await Task.Delay(s_pollInterval, clock))
         {
             try
             {
                 Directory.Delete(lab.Root, recursive: true);
             }
             catch (Exception e)
-                when (e is IOException or UnauthorizedAccessException && clock.GetElapsedTime(began) < s_limit)
+                when (e is IOException or UnauthorizedAccessException && clock.GetElapsedTime(startedAt) < s_timeout)
             {
                 // A namespace that is being torn down may still have mounts here.
             }
         }
 
         // The parent directory stays, even if it is empty: another lab may be about to create its own there.
-        return ended.Count;
+        return terminated.Count;
     }
 
     /// <summary>Lists a lab's remaining processes, files and networks; empty after <see cref="CleanAsync"/>.</summary>
-    internal static IReadOnlyList<string> Leftovers(LabDirectory lab) =>
+    internal static IReadOnlyList<string> FindLeftovers(LabDirectory lab) =>
         [
             .. LabProcesses
-                .OfLab(lab)
-                .Select(pid => $"process {pid}: {string.Join(' ', LabProcesses.CommandLine(pid))}"),
+                .FindInLab(lab)
+                .Select(pid => $"process {pid}: {string.Join(' ', LabProcesses.ReadCommandLine(pid))}"),
             .. File.ReadLines("/proc/self/mountinfo")
                 .Where(line => line.Contains($" {lab.Root}/", StringComparison.Ordinal))
                 .Select(line => $"mount {line}"),

@@ -10,7 +10,7 @@ internal sealed partial class LabDirectory
     /// <summary>
     /// Set for every process of a lab, so that the processes can be found even if the lab's files are gone.
     /// </summary>
-    internal const string Marker = "DCP_LAB";
+    internal const string MarkerVariable = "DCP_LAB";
 
     private const string Parent = "/run/dcp-lab";
 
@@ -35,7 +35,7 @@ internal sealed partial class LabDirectory
     internal string Hosts => $"{Root}/hosts";
 
     /// <summary>While this file exists, the lab refuses to fence hosts.</summary>
-    internal string RefuseFencing => $"{Root}/refuse-fencing";
+    internal string RefuseFencingFile => $"{Root}/refuse-fencing";
 
     /// <summary>The log of fencing actions, one per line: timestamp, host and outcome.</summary>
     internal string FenceLog => $"{Root}/fence.log";

@@ -1,13 +1,13 @@
 using Dcp.Cluster;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
 /// <summary>Injects faults on a lab's hosts, and repairs them.</summary>
 internal sealed class LabFaults(LabHosts hosts)
 {
-    private static readonly TimeSpan s_moveLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_moveTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>
     /// Moves the VIP through Pacemaker, as an administrator would, and waits until it has moved. A null target means
@@ -15,30 +15,32 @@ internal sealed class LabFaults(LabHosts hosts)
     /// </summary>
     internal async Task<string> MoveAsync(string? to, CancellationToken cancellation = default)
     {
-        var holder = hosts.Holders() is [var first, ..] ? first : throw new ClusterException("no host holds the VIP");
+        var holder = hosts.GetVipHolders() is [var first, ..]
+            ? first
+            : throw new ClusterException("no host holds the VIP");
         var target = to is null
-            ? hosts.Nodes.First(host => host.Name != holder.Name && host.Init is not null)
+            ? hosts.Nodes.First(host => host.Name != holder.Name && host.InitPid is not null)
             : hosts.FindNode(to);
         if (target.Name == holder.Name)
             return target.Name;
         List<string> command = ["crm_resource", "--resource", ResourceNames.Vip(0)];
-        Check(await target.RunAsync([.. command, "--move", "--node", target.Name], s_moveLimit, cancellation));
+        Check(await target.RunAsync([.. command, "--move", "--node", target.Name], s_moveTimeout, cancellation));
         try
         {
             for (
-                var began = TimeProvider.System.GetTimestamp();
-                !(target.Holds(LabPlan.Vip) && !holder.Holds(LabPlan.Vip));
+                var startedAt = TimeProvider.System.GetTimestamp();
+                !(target.HasAddress(LabPlan.Vip) && !holder.HasAddress(LabPlan.Vip));
                 await Task.Delay(20, cancellation)
             )
             {
-                if (TimeProvider.System.GetElapsedTime(began) > s_moveLimit)
+                if (TimeProvider.System.GetElapsedTime(startedAt) > s_moveTimeout)
                     throw new ClusterException($"the VIP did not move to {target.Name}");
             }
         }
         finally
         {
             // Clear the location constraint, which would otherwise pin the VIP to that host permanently.
-            await Polling.InsistAsync(async () =>
+            await Polling.RetryAsync(async () =>
                 Check(await target.RunAsync([.. command, "--clear"], cancellation: CancellationToken.None))
             );
         }
@@ -64,7 +66,7 @@ internal sealed class LabFaults(LabHosts hosts)
         {
             // Freeze the supervisor first, or it would resume the pooler.
             var pooler = RequirePooler(host);
-            if (LabProcesses.ParentOf(pooler) is { } supervisor)
+            if (LabProcesses.GetParent(pooler) is { } supervisor)
                 ProcessSignal.Send(supervisor, ProcessSignal.Stop);
             ProcessSignal.Send(pooler, ProcessSignal.Stop);
         }
@@ -84,9 +86,9 @@ internal sealed class LabFaults(LabHosts hosts)
     /// <summary>
     /// Repairs all faults: restores the link and the route to the database, thaws the host and powers it on.
     /// </summary>
-    internal static async Task HealAsync(LabHost host)
+    internal static async Task RepairAsync(LabHost host)
     {
-        if (host.Init is null)
+        if (host.InitPid is null)
         {
             await host.BootAsync();
             return;
@@ -98,11 +100,11 @@ internal sealed class LabFaults(LabHosts hosts)
     }
 
     private static int RequirePooler(LabHost host) =>
-        host.Pooler() ?? throw new ClusterException($"dcp is not running on {host.Name}");
+        host.FindPoolerPid() ?? throw new ClusterException($"dcp is not running on {host.Name}");
 
     private static void Check(ToolResult result)
     {
         if (!result.Ok)
-            throw new ClusterException(result.Complaint);
+            throw new ClusterException(result.ErrorMessage);
     }
 }

@@ -13,7 +13,7 @@ internal static class LabFenceAgent
 {
     private const int Failed = 1;
     private const int Off = 2;
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(15);
 
     internal static string Metadata { get; } =
         new XElement(
@@ -49,9 +49,9 @@ internal static class LabFenceAgent
         {
             while (await input.ReadLineAsync() is { } line)
             {
-                var at = line.IndexOf('=', StringComparison.Ordinal);
-                if (at > 0)
-                    options[line[..at].Trim()] = line[(at + 1)..].Trim();
+                var separator = line.IndexOf('=', StringComparison.Ordinal);
+                if (separator > 0)
+                    options[line[..separator].Trim()] = line[(separator + 1)..].Trim();
             }
 
             action = options.GetValueOrDefault("action") ?? options.GetValueOrDefault("option") ?? "reboot";
@@ -72,9 +72,9 @@ internal static class LabFenceAgent
                 await output.WriteLineAsync(plug);
                 return 0;
             case "monitor":
-                return await AskAsync(options, "ping", error) == "ok" ? 0 : Failed;
+                return await RequestAsync(options, "ping", error) == "ok" ? 0 : Failed;
             case "on" or "off" or "reboot" or "status" when plug.Length > 0:
-                return await AskAsync(options, $"{action} {plug}", error) switch
+                return await RequestAsync(options, $"{action} {plug}", error) switch
                 {
                     "ok" or "on" => 0,
                     "off" => Off,
@@ -86,9 +86,9 @@ internal static class LabFenceAgent
         }
     }
 
-    private static async Task<string> AskAsync(Dictionary<string, string> options, string request, TextWriter error)
+    private static async Task<string> RequestAsync(Dictionary<string, string> options, string request, TextWriter error)
     {
-        using CancellationTokenSource timer = new(s_limit);
+        using CancellationTokenSource timer = new(s_timeout);
         try
         {
             using TcpClient client = new() { NoDelay = true };
@@ -108,10 +108,10 @@ internal static class LabFenceAgent
             await using var stream = client.GetStream();
             await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(request + "\n"), timer.Token);
             using StreamReader reader = new(stream);
-            var answer = await reader.ReadLineAsync(timer.Token) ?? "no response";
-            if (answer.StartsWith("error", StringComparison.Ordinal))
-                await error.WriteLineAsync(answer);
-            return answer;
+            var response = await reader.ReadLineAsync(timer.Token) ?? "no response";
+            if (response.StartsWith("error", StringComparison.Ordinal))
+                await error.WriteLineAsync(response);
+            return response;
         }
         catch (Exception e) when (e is SocketException or IOException or OperationCanceledException or FormatException)
         {
@@ -120,16 +120,16 @@ internal static class LabFenceAgent
         }
     }
 
-    private static XElement Parameter(string name, string type, string text, string? otherwise)
+    private static XElement Parameter(string name, string type, string text, string? defaultValue)
     {
         XElement content = new("content", new XAttribute("type", type));
-        if (otherwise is not null)
-            content.Add(new XAttribute("default", otherwise));
+        if (defaultValue is not null)
+            content.Add(new XAttribute("default", defaultValue));
         return new XElement(
             "parameter",
             new XAttribute("name", name),
             new XAttribute("unique", 0),
-            new XAttribute("required", otherwise is null ? 1 : 0),
+            new XAttribute("required", defaultValue is null ? 1 : 0),
             content,
             new XElement("shortdesc", new XAttribute("lang", "en"), text)
         );

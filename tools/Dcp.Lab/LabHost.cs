@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using Dcp.Cluster;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Real;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
 using Dcp.Workload.Database;
 
 namespace Dcp.Lab;
@@ -15,19 +15,19 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabHost(LabDirectory lab, string name)
 {
-    private readonly LabNamespace _space = new(lab, name);
+    private readonly LabNamespace _namespace = new(lab, name);
     private readonly LabSwitch _switch = new(lab);
 
     internal string Name => name;
 
-    internal int? Init => _space.Init;
+    internal int? InitPid => _namespace.InitPid;
 
     internal string LogDirectory => $"{lab.HostDirectory(name)}/log";
 
     /// <summary>Prepares a host's disk, once. Its contents persist across boots.</summary>
     internal void Install(string corosyncConf, byte[] authKey, string cib, string poolerConfig)
     {
-        var own = lab.HostDirectory(name);
+        var hostDirectory = lab.HostDirectory(name);
         foreach (
             var directory in new[]
             {
@@ -42,23 +42,29 @@ internal sealed class LabHost(LabDirectory lab, string name)
                 "upper/etc/dcp",
             }
         )
-            Directory.CreateDirectory($"{own}/{directory}");
-        File.WriteAllText($"{own}/corosync/corosync.conf", corosyncConf);
-        File.WriteAllBytes($"{own}/corosync/authkey", authKey);
-        File.WriteAllText($"{own}/upper{ClusterBundle.PoolerFile}", poolerConfig);
-        File.WriteAllText($"{own}/pacemaker/cib/cib.xml", cib);
-        Chmod($"{own}/corosync/authkey", UnixFileMode.UserRead);
+            Directory.CreateDirectory($"{hostDirectory}/{directory}");
+        File.WriteAllText($"{hostDirectory}/corosync/corosync.conf", corosyncConf);
+        File.WriteAllBytes($"{hostDirectory}/corosync/authkey", authKey);
+        File.WriteAllText($"{hostDirectory}/upper{ClusterBundle.PoolerFile}", poolerConfig);
+        File.WriteAllText($"{hostDirectory}/pacemaker/cib/cib.xml", cib);
+        Chmod($"{hostDirectory}/corosync/authkey", UnixFileMode.UserRead);
     }
 
-    internal async Task OwnAsync()
+    internal async Task ChangeOwnerAsync()
     {
-        var own = lab.HostDirectory(name);
-        await Tool.OutputAsync(["chown", "-R", "hacluster:haclient", $"{own}/pacemaker", $"{own}/log/pacemaker"]);
-        await Tool.OutputAsync([
+        var hostDirectory = lab.HostDirectory(name);
+        await ExternalTool.GetOutputAsync([
+            "chown",
+            "-R",
+            "hacluster:haclient",
+            $"{hostDirectory}/pacemaker",
+            $"{hostDirectory}/log/pacemaker",
+        ]);
+        await ExternalTool.GetOutputAsync([
             "sh",
             "-c",
             "chmod 750 \"$0\"/pacemaker/* && chmod 600 \"$0\"/pacemaker/cib/cib.xml && chmod 770 \"$0\"/log/pacemaker",
-            own,
+            hostDirectory,
         ]);
     }
 
@@ -67,10 +73,10 @@ internal sealed class LabHost(LabDirectory lab, string name)
     {
         Directory.CreateDirectory(lab.HostDirectory(name));
         await using var _ = await LabLock.AcquireAsync($"{lab.HostDirectory(name)}/power.lock");
-        if (Init is not null)
+        if (InitPid is not null)
             return;
         await _switch.UnplugAsync(name);
-        var address = $"{LabPlan.AddressOf(name)}/{LabPlan.Prefix}";
+        var address = $"{LabPlan.GetAddress(name)}/{LabPlan.PrefixLength}";
         var isMember = name is not (LabPlan.Client or LabPlan.Database);
         List<string> command =
         [
@@ -80,7 +86,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
             lab.Root,
             name,
             address,
-            LabPlan.Address6Of(name),
+            LabPlan.GetAddress6(name),
         ];
         if (name == LabPlan.Database)
         {
@@ -92,7 +98,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
             ]);
         }
 
-        var init = await _space.StartAsync(command);
+        var init = await _namespace.StartAsync(command);
         await _switch.PlugInAsync(name, init);
     }
 
@@ -103,19 +109,29 @@ internal sealed class LabHost(LabDirectory lab, string name)
 
         // Remove the link first: the kernel responds on the host's addresses as long as its namespace exists.
         await _switch.UnplugAsync(name);
-        await _space.KillAsync();
+        await _namespace.KillAsync();
     }
 
     /// <summary>Builds a command line that runs inside the host.</summary>
     /// <exception cref="ClusterException">The host is off.</exception>
-    internal IReadOnlyList<string> Inside(IEnumerable<string> command) =>
-        ["nsenter", "-t", Require().ToString(CultureInfo.InvariantCulture), "-m", "-p", "-n", "-u", "-i", .. command];
+    internal IReadOnlyList<string> WrapCommand(IEnumerable<string> command) =>
+        [
+            "nsenter",
+            "-t",
+            RequireInitPid().ToString(CultureInfo.InvariantCulture),
+            "-m",
+            "-p",
+            "-n",
+            "-u",
+            "-i",
+            .. command,
+        ];
 
     internal Task<ToolResult> RunAsync(
         IEnumerable<string> command,
         TimeSpan? limit = null,
         CancellationToken cancellation = default
-    ) => Tool.RunAsync(Inside(command), limit ?? Tool.DefaultLimit, cancellation);
+    ) => ExternalTool.RunAsync(WrapCommand(command), limit ?? ExternalTool.DefaultTimeout, cancellation);
 
     internal Task SetLinkAsync(bool up) => _switch.SetLinkAsync(name, up);
 
@@ -125,26 +141,26 @@ internal sealed class LabHost(LabDirectory lab, string name)
         // Signal twice, because a process may have forked during the first pass.
         for (var round = 0; round < 2; round++)
         {
-            foreach (var pid in LabProcesses.InNamespaceOf(Require()))
+            foreach (var pid in LabProcesses.FindInNamespace(RequireInitPid()))
                 ProcessSignal.Send(pid, signal);
         }
     }
 
     /// <summary>The pooler itself, not its supervisor.</summary>
-    internal int? Pooler() =>
-        Init is { } init
+    internal int? FindPoolerPid() =>
+        InitPid is { } init
             ? LabProcesses
-                .InNamespaceOf(init)
+                .FindInNamespace(init)
                 .Cast<int?>()
-                .FirstOrDefault(pid => LabProcesses.CommandLine(pid!.Value).Contains("--supervised"))
+                .FirstOrDefault(pid => LabProcesses.ReadCommandLine(pid!.Value).Contains("--supervised"))
             : null;
 
     /// <summary>Checks whether the address is configured on one of the host's interfaces.</summary>
-    internal bool Holds(IPAddress address)
+    internal bool HasAddress(IPAddress address)
     {
         try
         {
-            if (Init is not { } init)
+            if (InitPid is not { } init)
                 return false;
             if (address.AddressFamily == AddressFamily.InterNetworkV6)
             {
@@ -170,15 +186,19 @@ internal sealed class LabHost(LabDirectory lab, string name)
     }
 
     /// <summary>Queries Pacemaker; returns null if it does not respond.</summary>
-    internal async Task<ClusterView?> ViewAsync(CancellationToken cancellation = default)
+    internal async Task<ClusterView?> QueryClusterAsync(CancellationToken cancellation = default)
     {
-        if (Init is null)
+        if (InitPid is null)
             return null;
-        var result = await RunAsync(["crm_mon", "--output-as=xml", "-A", "-1"], Tool.DefaultLimit, cancellation);
+        var result = await RunAsync(
+            ["crm_mon", "--output-as=xml", "-A", "-1"],
+            ExternalTool.DefaultTimeout,
+            cancellation
+        );
         return result.Ok ? ClusterView.Parse(result.Output) : null;
     }
 
-    private int Require() => Init ?? throw new ClusterException($"{name} is powered off");
+    private int RequireInitPid() => InitPid ?? throw new ClusterException($"{name} is powered off");
 
     private static void Chmod(string path, UnixFileMode mode)
     {

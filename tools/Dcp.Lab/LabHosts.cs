@@ -22,7 +22,7 @@ internal sealed class LabHosts
     /// <summary>Members of the cluster.</summary>
     internal IReadOnlyList<LabHost> Nodes { get; }
 
-    internal IReadOnlyList<IPAddress> Vips => LabPlan.VipsOf(Info);
+    internal IReadOnlyList<IPAddress> Vips => LabPlan.GetVips(Info);
 
     internal LabHost Client => new(Lab, LabPlan.Client);
 
@@ -47,14 +47,14 @@ internal sealed class LabHosts
     /// <summary>
     /// The hosts that have the VIP on an interface. There can be more than one while a host is isolated.
     /// </summary>
-    internal IReadOnlyList<LabHost> Holders() => [.. Nodes.Where(host => host.Holds(LabPlan.Vip))];
+    internal IReadOnlyList<LabHost> GetVipHolders() => [.. Nodes.Where(host => host.HasAddress(LabPlan.Vip))];
 
     /// <summary>The cluster state according to the first host that responds; null if none does.</summary>
-    internal async Task<ClusterView?> ViewAsync(CancellationToken cancellation = default)
+    internal async Task<ClusterView?> QueryClusterAsync(CancellationToken cancellation = default)
     {
         foreach (var host in Nodes)
         {
-            if (await host.ViewAsync(cancellation) is { Coordinator: not null } view)
+            if (await host.QueryClusterAsync(cancellation) is { Coordinator: not null } view)
                 return view;
         }
 
@@ -65,18 +65,18 @@ internal sealed class LabHosts
     /// Describes the first problem. Returns null if every host is a member, runs dcp and reaches the database, every
     /// fence device is started, and exactly one host holds the VIP.
     /// </summary>
-    internal async Task<string?> TroubleAsync(CancellationToken cancellation = default)
+    internal async Task<string?> FindProblemAsync(CancellationToken cancellation = default)
     {
         // The cluster itself takes a moment to notice.
         foreach (var host in Nodes)
         {
-            if (host.Init is null)
+            if (host.InitPid is null)
                 return $"{host.Name} is powered off";
-            if (host.Pooler() is { } pooler && LabProcesses.IsFrozen(pooler))
+            if (host.FindPoolerPid() is { } pooler && LabProcesses.IsFrozen(pooler))
                 return $"dcp is frozen on {host.Name}";
         }
 
-        if (await ViewAsync(cancellation) is not { } view)
+        if (await QueryClusterAsync(cancellation) is not { } view)
             return "no coordinator has been elected";
         if (!view.Quorum)
             return "no quorum";
@@ -94,15 +94,15 @@ internal sealed class LabHosts
                 )
             )
                 return $"dcp is not running on {host.Name}";
-            if (view.HostOf(ResourceNames.Fence(host.Name)) is null)
+            if (view.FindHost(ResourceNames.Fence(host.Name)) is null)
                 return $"{host.Name} cannot be fenced";
         }
 
         for (var i = 0; i < Vips.Count; i++)
         {
-            if (view.HostOf(ResourceNames.Vip(i)) is null)
+            if (view.FindHost(ResourceNames.Vip(i)) is null)
                 return $"no host holds {ResourceNames.Vip(i)}";
-            if (Nodes.Count(host => host.Holds(Vips[i])) is var holders && holders != 1)
+            if (Nodes.Count(host => host.HasAddress(Vips[i])) is var holders && holders != 1)
                 return $"{holders} hosts hold {ResourceNames.Vip(i)}";
         }
 
@@ -111,12 +111,12 @@ internal sealed class LabHosts
 
     /// <exception cref="ClusterException">The cluster still has a problem when the timeout expires; the message
     /// describes it.</exception>
-    internal async Task SettleAsync(TimeSpan limit, CancellationToken cancellation = default)
+    internal async Task WaitUntilStableAsync(TimeSpan limit, CancellationToken cancellation = default)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); await TroubleAsync(cancellation) is { } trouble; )
+        for (var startedAt = TimeProvider.System.GetTimestamp(); await FindProblemAsync(cancellation) is { } problem; )
         {
-            if (TimeProvider.System.GetElapsedTime(began) > limit)
-                throw new ClusterException($"the cluster did not settle within {limit.TotalSeconds} s: {trouble}");
+            if (TimeProvider.System.GetElapsedTime(startedAt) > limit)
+                throw new ClusterException($"the cluster did not settle within {limit.TotalSeconds} s: {problem}");
             await Task.Delay(200, cancellation);
         }
     }

@@ -5,18 +5,18 @@ namespace Dcp.Lab;
 /// </summary>
 internal static class LabLock
 {
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
     internal static async Task<FileStream> AcquireAsync(string path)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(s_poll))
+        for (var startedAt = TimeProvider.System.GetTimestamp(); ; await Task.Delay(s_pollInterval))
         {
             try
             {
                 return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             }
-            catch (IOException) when (TimeProvider.System.GetElapsedTime(began) < s_limit)
+            catch (IOException) when (TimeProvider.System.GetElapsedTime(startedAt) < s_timeout)
             {
                 // Another process has the lock.
             }

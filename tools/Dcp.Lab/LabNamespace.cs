@@ -1,6 +1,6 @@
 using System.Globalization;
 using Dcp.Cluster;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
@@ -23,15 +23,15 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
         "--kill-child",
     ];
 
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
     private string PidFile => $"{lab.HostDirectory(name)}/init.pid";
 
     internal string Log => $"{lab.HostDirectory(name)}/boot.log";
 
     /// <summary>The process ID of init as seen from this machine; null if it is not running.</summary>
-    internal int? Init
+    internal int? InitPid
     {
         get
         {
@@ -41,7 +41,7 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
             return
                 words.Length == 2
                 && int.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
-                && LabProcesses.StartOf(pid) == words[1]
+                && LabProcesses.GetStartTime(pid) == words[1]
                 ? pid
                 : null;
         }
@@ -54,17 +54,21 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
     {
         Directory.CreateDirectory(lab.HostDirectory(name));
         var parent = await LabProcesses.StartAsync(lab, Log, command);
-        for (var began = TimeProvider.System.GetTimestamp(); TimeProvider.System.GetElapsedTime(began) < s_limit; )
+        for (
+            var startedAt = TimeProvider.System.GetTimestamp();
+            TimeProvider.System.GetElapsedTime(startedAt) < s_timeout;
+
+        )
         {
-            if (LabProcesses.ChildOf(parent) is { } init && LabProcesses.StartOf(init) is { } start)
+            if (LabProcesses.GetChild(parent) is { } init && LabProcesses.GetStartTime(init) is { } start)
             {
                 await File.WriteAllTextAsync(PidFile, $"{init} {start}");
                 return init;
             }
 
-            if (LabProcesses.StartOf(parent) is null)
+            if (LabProcesses.GetStartTime(parent) is null)
                 break;
-            await Task.Delay(s_poll);
+            await Task.Delay(s_pollInterval);
         }
 
         throw new ClusterException(
@@ -75,12 +79,12 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
     /// <summary>Kills init, and with it all processes in its namespace. Returns when none is left.</summary>
     internal async Task KillAsync()
     {
-        if (Init is not { } init)
+        if (InitPid is not { } init)
             return;
         ProcessSignal.Send(init, ProcessSignal.Kill);
-        for (var began = TimeProvider.System.GetTimestamp(); Init is not null; await Task.Delay(s_poll))
+        for (var startedAt = TimeProvider.System.GetTimestamp(); InitPid is not null; await Task.Delay(s_pollInterval))
         {
-            if (TimeProvider.System.GetElapsedTime(began) > s_limit)
+            if (TimeProvider.System.GetElapsedTime(startedAt) > s_timeout)
                 throw new ClusterException($"cannot kill {name}");
         }
     }

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Dcp.Cluster.Corosync;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Lab;
 
@@ -14,10 +14,10 @@ namespace Dcp.Lab;
 /// </summary>
 internal static class LabPlan
 {
-    internal const int Prefix = 24;
-    internal const int Prefix6 = 64;
+    internal const int PrefixLength = 24;
+    internal const int PrefixLength6 = 64;
     internal const int PoolerPort = 6432;
-    internal const int PagePort = 8404;
+    internal const int DashboardPort = 8404;
     internal const int DatabasePort = 5432;
     internal const int BmcPort = 6230;
     internal const string Client = "client";
@@ -26,25 +26,25 @@ internal static class LabPlan
     internal const string DatabaseName = "app";
     internal const string User = "app";
 
-    internal const int MostVips = 4;
+    internal const int MaxVips = 4;
 
     /// <summary>The first VIP, which the drill uses.</summary>
     internal static readonly IPAddress Vip = Address(100);
     internal static readonly IPAddress DatabaseAddress = Address(200);
     internal static readonly IPAddress Bmc = Address(254);
 
-    internal static IReadOnlyList<string> NodeNames(int count) => [.. Enumerable.Range(1, count).Select(Name)];
+    internal static IReadOnlyList<string> NodeNames(int count) => [.. Enumerable.Range(1, count).Select(HostName)];
 
     internal static IReadOnlyList<ClusterNode> Nodes(int count) =>
-        [.. Enumerable.Range(1, count).Select(i => new ClusterNode(Name(i), i, [Address(i)]))];
+        [.. Enumerable.Range(1, count).Select(i => new ClusterNode(HostName(i), i, [Address(i)]))];
 
-    internal static IPAddress AddressOf(string host) => Address(Number(host));
+    internal static IPAddress GetAddress(string host) => Address(HostNumber(host));
 
-    internal static string MacOf(string host) => $"02:dc:00:00:00:{Number(host):x2}";
+    internal static string GetMac(string host) => $"02:dc:00:00:00:{HostNumber(host):x2}";
 
-    internal static string Address6Of(string host) => $"{Address6(Number(host))}/{Prefix6}";
+    internal static string GetAddress6(string host) => $"{Address6(HostNumber(host))}/{PrefixLength6}";
 
-    internal static IReadOnlyList<IPAddress> VipsOf(LabInfo info) =>
+    internal static IReadOnlyList<IPAddress> GetVips(LabInfo info) =>
         [
             .. Enumerable.Range(0, info.Vips).Select(i => Address(100 + i)),
             .. info.IPv6 ? [Address6(100)] : Array.Empty<IPAddress>(),
@@ -56,10 +56,10 @@ internal static class LabPlan
             Nodes = NodeNames(info.Nodes),
             Vips =
             [
-                .. VipsOf(info)
+                .. GetVips(info)
                     .Select(address => new Vip(
                         address,
-                        address.AddressFamily == AddressFamily.InterNetwork ? Prefix : Prefix6,
+                        address.AddressFamily == AddressFamily.InterNetwork ? PrefixLength : PrefixLength6,
                         "eth0"
                     )),
             ],
@@ -101,22 +101,22 @@ internal static class LabPlan
             server_login_retry = 1
 
             [web]
-            listen = *:{PagePort}
+            listen = *:{DashboardPort}
             insecure = no-auth, no-tls
 
             [cluster]
             name = lab
             {string.Join('\n', Nodes(info.Nodes).Select(node => $"node {node.Name} = {node.Addresses[0]}"))}
             {string.Join('\n', Model(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.Prefix} {vip.Interface}"))}
-            {string.Join('\n', Model(info).Fencing.Select(Line))}
+            {string.Join('\n', Model(info).Fencing.Select(FormatFenceLine))}
 
             """;
 
-    private static string Line(FenceDevice device) =>
+    private static string FormatFenceLine(FenceDevice device) =>
         $"fence {device.Node} = {device.Agent} "
         + $"{string.Join(' ', device.Parameters.Select(pair => $"{pair.Key}={pair.Value}"))}";
 
-    private static int Number(string host) =>
+    private static int HostNumber(string host) =>
         host switch
         {
             Client => 250,
@@ -124,7 +124,7 @@ internal static class LabPlan
             _ => int.Parse(host.AsSpan(2), NumberStyles.None, CultureInfo.InvariantCulture),
         };
 
-    private static string Name(int number) => $"ha{number}";
+    private static string HostName(int number) => $"ha{number}";
 
     private static IPAddress Address(int last) => new([10, 77, 0, (byte)last]);
 

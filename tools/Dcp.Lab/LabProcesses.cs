@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
@@ -17,26 +17,26 @@ internal static class LabProcesses
             "setsid \"$@\" </dev/null >>\"$0\" 2>&1 & echo $!",
             log,
             "env",
-            $"{LabDirectory.Marker}={lab.Name}",
+            $"{LabDirectory.MarkerVariable}={lab.Name}",
             .. command,
         ];
-        return int.Parse((await Tool.OutputAsync(words)).Trim(), CultureInfo.InvariantCulture);
+        return int.Parse((await ExternalTool.GetOutputAsync(words)).Trim(), CultureInfo.InvariantCulture);
     }
 
     /// <summary>
     /// Start time of a process in the kernel's ticks; together with the process ID it identifies a process uniquely.
     /// Null if there is none.
     /// </summary>
-    internal static string? StartOf(int pid) =>
+    internal static string? GetStartTime(int pid) =>
         // A zombie counts as gone.
-        StatOf(pid) is [not ("Z" or "X"), ..] stat
+        ReadStat(pid) is [not ("Z" or "X"), ..] stat
             ? stat[19]
             : null;
 
     /// <summary>The process was stopped by a signal, and does nothing until it is resumed.</summary>
-    internal static bool IsFrozen(int pid) => StatOf(pid) is ["T", ..];
+    internal static bool IsFrozen(int pid) => ReadStat(pid) is ["T", ..];
 
-    internal static int? ChildOf(int pid)
+    internal static int? GetChild(int pid)
     {
         try
         {
@@ -51,23 +51,29 @@ internal static class LabProcesses
     }
 
     /// <summary>All processes in the pid namespace of <paramref name="init"/>, itself included.</summary>
-    internal static IReadOnlyList<int> InNamespaceOf(int init)
+    internal static IReadOnlyList<int> FindInNamespace(int init)
     {
-        var wanted = NamespaceOf(init);
-        return wanted is null ? [] : [.. All().Where(pid => NamespaceOf(pid) == wanted)];
+        var pidNamespace = GetNamespace(init);
+        return pidNamespace is null ? [] : [.. ListAll().Where(pid => GetNamespace(pid) == pidNamespace)];
     }
 
     /// <summary>All processes with the lab's marker, except this process and its ancestors.</summary>
-    internal static IReadOnlyList<int> OfLab(LabDirectory lab)
+    internal static IReadOnlyList<int> FindInLab(LabDirectory lab)
     {
-        HashSet<int> own = [];
-        for (int? pid = Environment.ProcessId; pid is > 1; pid = ParentOf(pid.Value))
-            own.Add(pid.Value);
-        var mark = Encoding.UTF8.GetBytes($"{LabDirectory.Marker}={lab.Name}\0");
-        return [.. All().Where(pid => !own.Contains(pid) && StartOf(pid) is not null && Holds(Environ(pid), mark))];
+        HashSet<int> ancestors = [];
+        for (int? pid = Environment.ProcessId; pid is > 1; pid = GetParent(pid.Value))
+            ancestors.Add(pid.Value);
+        var marker = Encoding.UTF8.GetBytes($"{LabDirectory.MarkerVariable}={lab.Name}\0");
+        return
+        [
+            .. ListAll()
+                .Where(pid =>
+                    !ancestors.Contains(pid) && GetStartTime(pid) is not null && HasMarker(ReadEnvironment(pid), marker)
+                ),
+        ];
     }
 
-    internal static IReadOnlyList<string> CommandLine(int pid)
+    internal static IReadOnlyList<string> ReadCommandLine(int pid)
     {
         try
         {
@@ -79,14 +85,14 @@ internal static class LabProcesses
         }
     }
 
-    private static IEnumerable<int> All() =>
+    private static IEnumerable<int> ListAll() =>
         Directory
             .GetDirectories("/proc")
             .Select(Path.GetFileName)
             .Where(name => name is { Length: > 0 } && char.IsAsciiDigit(name[0]))
             .Select(name => int.Parse(name!, CultureInfo.InvariantCulture));
 
-    private static string? NamespaceOf(int pid)
+    private static string? GetNamespace(int pid)
     {
         try
         {
@@ -98,11 +104,11 @@ internal static class LabProcesses
         }
     }
 
-    internal static int? ParentOf(int pid) =>
-        StatOf(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : null;
+    internal static int? GetParent(int pid) =>
+        ReadStat(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : null;
 
     /// <summary>The process's stat fields, starting at its state; null if there is no such process.</summary>
-    private static string[]? StatOf(int pid)
+    private static string[]? ReadStat(int pid)
     {
         try
         {
@@ -115,13 +121,13 @@ internal static class LabProcesses
         }
     }
 
-    private static bool Holds(byte[] environment, byte[] mark)
+    private static bool HasMarker(byte[] environment, byte[] marker)
     {
-        var at = environment.AsSpan().IndexOf(mark);
-        return at == 0 || (at > 0 && environment[at - 1] == 0);
+        var index = environment.AsSpan().IndexOf(marker);
+        return index == 0 || (index > 0 && environment[index - 1] == 0);
     }
 
-    private static byte[] Environ(int pid)
+    private static byte[] ReadEnvironment(int pid)
     {
         try
         {

@@ -1,5 +1,5 @@
 using Dcp.Cluster;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Workload.Database;
 
 namespace Dcp.Lab;
@@ -17,28 +17,28 @@ internal static class LabRequirements
         ("/bin/bash", "bash"),
     ];
 
-    private static readonly TimeSpan s_installLimit = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_installTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>The reason why this machine cannot run a lab; null if it can.</summary>
-    internal static async Task<string?> MissingAsync()
+    internal static async Task<string?> FindMissingAsync()
     {
         if (!OperatingSystem.IsLinux())
             return "a lab requires Linux namespaces";
         if (!Environment.IsPrivilegedProcess)
             return "a lab requires root to create namespaces, a bridge and mounts";
-        if (MissingPackages() is { Count: > 0 } packages)
+        if (FindMissingPackages() is { Count: > 0 } packages)
             return $"missing packages: {string.Join(' ', packages)} (use 'dcp lab up --install' or apt-get)";
-        var probe = await Tool.RunAsync(
+        var probe = await ExternalTool.RunAsync(
             [.. LabNamespace.Unshare, "ip", "link", "add", "br0", "type", "bridge"],
-            Tool.DefaultLimit
+            ExternalTool.DefaultTimeout
         );
-        return probe.Ok ? null : $"cannot create a network namespace with a bridge: {probe.Complaint}";
+        return probe.Ok ? null : $"cannot create a network namespace with a bridge: {probe.ErrorMessage}";
     }
 
     /// <summary>Installs the missing packages, without starting their daemons on this machine.</summary>
     internal static async Task InstallAsync()
     {
-        if (MissingPackages() is not { Count: > 0 } packages)
+        if (FindMissingPackages() is not { Count: > 0 } packages)
             return;
         const string Script = """
             policy=/usr/sbin/policy-rc.d made=
@@ -50,12 +50,12 @@ internal static class LabRequirements
             [ -z "$made" ] || rm -f $policy
             exit $status
             """;
-        var result = await Tool.RunAsync(["sh", "-c", Script, "install", .. packages], s_installLimit);
+        var result = await ExternalTool.RunAsync(["sh", "-c", Script, "install", .. packages], s_installTimeout);
         if (!result.Ok)
-            throw new ClusterException($"could not install {string.Join(' ', packages)}: {result.Complaint}");
+            throw new ClusterException($"could not install {string.Join(' ', packages)}: {result.ErrorMessage}");
     }
 
-    private static List<string> MissingPackages()
+    private static List<string> FindMissingPackages()
     {
         List<string> packages =
         [

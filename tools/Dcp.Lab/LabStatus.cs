@@ -19,19 +19,19 @@ internal sealed record LabStatus(
 {
     internal static async Task<LabStatus> ReadAsync(LabHosts hosts)
     {
-        var view = await hosts.ViewAsync();
-        var doors = new LabDoors(hosts.Lab).Ports;
+        var view = await hosts.QueryClusterAsync();
+        var ports = new LabPortForwarder(hosts.Lab).Ports;
         return new LabStatus(
             hosts.Lab.Name,
             view?.Quorum ?? false,
             view?.Coordinator,
             view?.Fencing ?? false,
-            [.. hosts.Nodes.Select(host => Host(host, view, hosts.Vips))],
-            await hosts.TroubleAsync(),
-            doors is { Pooler: var port }
+            [.. hosts.Nodes.Select(host => GetHostStatus(host, view, hosts.Vips))],
+            await hosts.FindProblemAsync(),
+            ports is { Pooler: var port }
                 ? $"postgresql://{LabPlan.User}@127.0.0.1:{port}/{LabPlan.DatabaseName}"
                 : null,
-            doors is { Page: var page } ? $"http://127.0.0.1:{page}/" : null
+            ports is { Page: var page } ? $"http://127.0.0.1:{page}/" : null
         );
     }
 
@@ -53,13 +53,13 @@ internal sealed record LabStatus(
         return text.ToString();
     }
 
-    private static LabHostStatus Host(LabHost host, ClusterView? view, IReadOnlyList<IPAddress> vips)
+    private static LabHostStatus GetHostStatus(LabHost host, ClusterView? view, IReadOnlyList<IPAddress> vips)
     {
         var node = view?.Nodes.FirstOrDefault(found => found.Name == host.Name);
         var dcp = view?.Resources.FirstOrDefault(found => found.IsPooler && found.Node == host.Name);
         return new LabHostStatus(
             host.Name,
-            host.Init is not null,
+            host.InitPid is not null,
             node switch
             {
                 null => "unknown",
@@ -67,7 +67,7 @@ internal sealed record LabStatus(
                 { Online: true } => "online",
                 _ => "offline",
             },
-            [.. Enumerable.Range(0, vips.Count).Where(i => host.Holds(vips[i])).Select(ResourceNames.Vip)],
+            [.. Enumerable.Range(0, vips.Count).Where(i => host.HasAddress(vips[i])).Select(ResourceNames.Vip)],
             dcp switch
             {
                 null => "-",

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Dcp.Cluster;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
@@ -12,13 +12,13 @@ internal sealed class LabSwitch(LabDirectory lab)
     private const string Bridge = "br0";
     private const string BridgeMac = "02:dc:00:00:00:fe";
 
-    private readonly LabNamespace _space = new(lab, "switch");
+    private readonly LabNamespace _namespace = new(lab, "switch");
 
-    internal int? Init => _space.Init;
+    internal int? InitPid => _namespace.InitPid;
 
     internal async Task StartAsync()
     {
-        var init = await _space.StartAsync([
+        var init = await _namespace.StartAsync([
             "unshare",
             "--net",
             "--pid",
@@ -33,7 +33,7 @@ internal sealed class LabSwitch(LabDirectory lab)
             ["link", "add", Bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0"],
             // By default a bridge inherits a port's MAC address, which could change whenever a host boots.
             ["link", "set", Bridge, "address", BridgeMac, "up"],
-            ["address", "add", $"{LabPlan.Bmc}/{LabPlan.Prefix}", "dev", Bridge],
+            ["address", "add", $"{LabPlan.Bmc}/{LabPlan.PrefixLength}", "dev", Bridge],
         ];
         foreach (var step in steps)
             await IpAsync(init, step);
@@ -43,7 +43,7 @@ internal sealed class LabSwitch(LabDirectory lab)
     internal async Task PlugInAsync(string host, int init)
     {
         await IpAsync(
-            Require(),
+            RequireInitPid(),
             [
                 "link",
                 "add",
@@ -54,32 +54,33 @@ internal sealed class LabSwitch(LabDirectory lab)
                 "name",
                 "eth0",
                 "address",
-                LabPlan.MacOf(host),
+                LabPlan.GetMac(host),
                 "netns",
                 init.ToString(CultureInfo.InvariantCulture),
             ]
         );
-        await IpAsync(Require(), ["link", "set", host, "master", Bridge, "up"]);
+        await IpAsync(RequireInitPid(), ["link", "set", host, "master", Bridge, "up"]);
     }
 
     /// <summary>Permanently removes a host's link; does nothing if it has none.</summary>
     internal Task UnplugAsync(string host) =>
-        Tool.RunAsync(Command(Require(), ["link", "delete", host]), Tool.DefaultLimit);
+        ExternalTool.RunAsync(Command(RequireInitPid(), ["link", "delete", host]), ExternalTool.DefaultTimeout);
 
     /// <summary>Sets a host's link up or down.</summary>
-    internal Task SetLinkAsync(string host, bool up) => IpAsync(Require(), ["link", "set", host, up ? "up" : "down"]);
+    internal Task SetLinkAsync(string host, bool up) =>
+        IpAsync(RequireInitPid(), ["link", "set", host, up ? "up" : "down"]);
 
     /// <summary>
     /// Builds a command that runs in the switch's network, but sees this machine's files and processes.
     /// </summary>
-    internal IReadOnlyList<string> Inside(IEnumerable<string> command) =>
-        ["nsenter", "-t", Require().ToString(CultureInfo.InvariantCulture), "-n", .. command];
+    internal IReadOnlyList<string> WrapCommand(IEnumerable<string> command) =>
+        ["nsenter", "-t", RequireInitPid().ToString(CultureInfo.InvariantCulture), "-n", .. command];
 
-    private int Require() =>
-        Init ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; clean up with 'dcp lab down'");
+    private int RequireInitPid() =>
+        InitPid ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; clean up with 'dcp lab down'");
 
     private static Task<string> IpAsync(int init, IEnumerable<string> arguments) =>
-        Tool.OutputAsync(Command(init, arguments));
+        ExternalTool.GetOutputAsync(Command(init, arguments));
 
     private static IReadOnlyList<string> Command(int init, IEnumerable<string> arguments) =>
         ["nsenter", "-t", init.ToString(CultureInfo.InvariantCulture), "-n", "ip", .. arguments];

@@ -6,11 +6,11 @@ namespace Dcp.Simulation;
 /// </summary>
 public sealed class MemoryClock : TimeProvider
 {
-    private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset Epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly PriorityQueue<(Timer Timer, int Version), (long Due, long Order)> _timers = new();
     private long _now;
-    private long _order;
+    private long _sequence;
 
     internal MemoryClock() { }
 
@@ -35,7 +35,7 @@ public sealed class MemoryClock : TimeProvider
 
     public override long GetTimestamp() => _now;
 
-    public override DateTimeOffset GetUtcNow() => Start.AddTicks(_now);
+    public override DateTimeOffset GetUtcNow() => Epoch.AddTicks(_now);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -66,7 +66,7 @@ public sealed class MemoryClock : TimeProvider
             Version++;
             _period = period;
             if (dueTime >= TimeSpan.Zero)
-                clock._timers.Enqueue((this, Version), (clock._now + dueTime.Ticks, clock._order++));
+                clock._timers.Enqueue((this, Version), (clock._now + dueTime.Ticks, clock._sequence++));
             return true;
         }
 

@@ -6,7 +6,7 @@ namespace Dcp.Simulation;
 
 /// <summary>
 /// One end of an in-memory connection. Only its reactor uses its side of the pipes. The other end calls
-/// <see cref="Notify"/> when there is work, and the reactor then calls <see cref="Work"/>.
+/// <see cref="Notify"/> when there is work, and the reactor then calls <see cref="Process"/>.
 /// </summary>
 internal sealed class MemoryConnection(
     MemoryReactor reactor,
@@ -14,10 +14,10 @@ internal sealed class MemoryConnection(
     MemoryPipe input,
     MemoryPipe output,
     MemoryAddress address
-) : Connection(reactor), IMemoryEnd
+) : Connection(reactor), IMemoryConnection
 {
     private MemoryConnection? _peer;
-    private volatile MemoryReactor? _home;
+    private volatile MemoryReactor? _homeReactor;
     private int _queued;
     private Block? _sending;
     private bool _receiving;
@@ -32,51 +32,52 @@ internal sealed class MemoryConnection(
 
     public override int? PeerProcessId => address.ProcessId;
 
-    public MemoryReactor? Home => _home;
+    public MemoryReactor? HomeReactor => _homeReactor;
 
     private bool HasWork =>
         _released
             ? _sending is not null
             : _stopping || (_receiving && input.CanRead) || (_sending is not null && output.CanWrite);
 
-    internal static void Pair(MemoryConnection one, MemoryConnection other) => (one._peer, other._peer) = (other, one);
+    internal static void Pair(MemoryConnection first, MemoryConnection second) =>
+        (first._peer, second._peer) = (second, first);
 
     /// <summary>Schedules this connection on its reactor. Any thread.</summary>
     internal void Notify()
     {
         if (Interlocked.Exchange(ref _queued, 1) == 0)
-            _home?.Attend(this);
+            _homeReactor?.ScheduleWork(this);
     }
 
     /// <summary>Registers with the reactor. Runs on that reactor.</summary>
-    internal void Join()
+    internal void Register()
     {
         var home = (MemoryReactor)Reactor;
         home.Add(this);
-        _home = home;
+        _homeReactor = home;
         _queued = 1;
-        home.Attend(this);
+        home.ScheduleWork(this);
     }
 
     /// <summary>
     /// Does the pending work. Any callback may move the connection to another thread, which then owns it.
     /// </summary>
-    public void Work(MemoryChance chance)
+    public void Process(MemoryChoices choices)
     {
         Interlocked.Exchange(ref _queued, 0);
-        var home = _home;
-        var sendFirst = chance.Flip();
+        var home = _homeReactor;
+        var sendFirst = choices.Flip();
         if (sendFirst)
-            Send(chance);
-        if (!ReferenceEquals(home, _home))
+            Send(choices);
+        if (!ReferenceEquals(home, _homeReactor))
             return;
-        if (_stopping && !chance.Flip())
+        if (_stopping && !choices.Flip())
             ReportStop();
         else
-            Deliver(chance);
-        if (!sendFirst && ReferenceEquals(home, _home))
-            Send(chance);
-        if (ReferenceEquals(home, _home) && HasWork)
+            Deliver(choices);
+        if (!sendFirst && ReferenceEquals(home, _homeReactor))
+            Send(choices);
+        if (ReferenceEquals(home, _homeReactor) && HasWork)
             Notify();
     }
 
@@ -100,7 +101,7 @@ internal sealed class MemoryConnection(
 
     private protected override void ShutdownSend()
     {
-        output.CloseWriter(MemoryPipe.Ending.Ended);
+        output.CloseWriter(MemoryPipe.CloseKind.Graceful);
         _peer!.Notify();
     }
 
@@ -116,9 +117,9 @@ internal sealed class MemoryConnection(
         home.Remove(this);
         var aborted = Error != SocketError.Success;
         var unread = input.CloseReader();
-        var keep = aborted ? home.Chance.KeepOnReset() : int.MaxValue;
-        output.CloseWriter(aborted || unread ? MemoryPipe.Ending.Reset : MemoryPipe.Ending.Ended, keep);
-        home.Chance.Note(id, aborted ? -2 : -1);
+        var keep = aborted ? home.Choices.BytesKeptOnReset() : int.MaxValue;
+        output.CloseWriter(aborted || unread ? MemoryPipe.CloseKind.Reset : MemoryPipe.CloseKind.Graceful, keep);
+        home.Choices.RecordEvent(id, aborted ? -2 : -1);
         _peer!.Notify();
         if (_sending is not null)
             Notify();
@@ -127,12 +128,12 @@ internal sealed class MemoryConnection(
     private protected override void Detach()
     {
         ((MemoryReactor)Reactor).Remove(this);
-        _home = null;
+        _homeReactor = null;
     }
 
-    private protected override void Attach() => Join();
+    private protected override void Attach() => Register();
 
-    private void Send(MemoryChance chance)
+    private void Send(MemoryChoices choices)
     {
         if (_sending is not { } block)
             return;
@@ -143,30 +144,30 @@ internal sealed class MemoryConnection(
             return;
         }
 
-        var filled = block.Filled;
-        var taken = output.Write(filled[..chance.Piece(filled.Length)]);
-        if (taken == 0 && filled.Length > 0)
+        var filled = block.WrittenSpan;
+        var accepted = output.Write(filled[..choices.NextChunkSize(filled.Length)]);
+        if (accepted == 0 && filled.Length > 0)
             return;
         _sending = null;
-        if (taken < 0)
+        if (accepted < 0)
         {
             OnFailed(SocketError.ConnectionReset, sending: true);
             return;
         }
 
         _peer!.Notify();
-        OnSent(taken);
+        OnSent(accepted);
     }
 
-    private unsafe void Deliver(MemoryChance chance)
+    private unsafe void Deliver(MemoryChoices choices)
     {
         if (!_receiving)
             return;
         var bytes = input.Peek();
         if (bytes.Length > 0)
         {
-            var length = chance.Piece(bytes.Length);
-            chance.Note(id, length);
+            var length = choices.NextChunkSize(bytes.Length);
+            choices.RecordEvent(id, length);
             fixed (byte* data = bytes)
                 OnReceived(data, length);
             if (input.Remove(length))
@@ -174,12 +175,12 @@ internal sealed class MemoryConnection(
             return;
         }
 
-        var end = input.End;
-        if (end == MemoryPipe.Ending.None)
+        var end = input.EndState;
+        if (end == MemoryPipe.CloseKind.None)
             return;
         _receiving = _stopping = false;
-        chance.Note(id, 0);
-        if (end == MemoryPipe.Ending.Ended)
+        choices.RecordEvent(id, 0);
+        if (end == MemoryPipe.CloseKind.Graceful)
             OnInputEnded();
         else
             OnFailed(SocketError.ConnectionReset, sending: false);

@@ -4,14 +4,14 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// An address in <see cref="MemoryNames"/>. Accepted connections are distributed over its reactors round-robin, or
-/// randomly with a seed.
+/// An address in <see cref="MemoryListenerTable"/>. Accepted connections are distributed over its reactors round-robin,
+/// or randomly with a seed.
 /// </summary>
 internal sealed class MemoryListener(
-    MemoryNames names,
+    MemoryListenerTable names,
     EndPoint endPoint,
     bool shared,
-    Action<Connection> accepted,
+    Action<Connection> onAccepted,
     MemoryReactor[] reactors
 ) : Listener
 {
@@ -28,15 +28,15 @@ internal sealed class MemoryListener(
         return ValueTask.CompletedTask;
     }
 
-    internal MemoryReactor Next(MemoryChance chance) =>
-        chance.IsShuffled
-            ? reactors[chance.Pick(reactors.Length)]
+    internal MemoryReactor NextReactor(MemoryChoices choices) =>
+        choices.IsShuffled
+            ? reactors[choices.Pick(reactors.Length)]
             : reactors[(int)((uint)Interlocked.Increment(ref _next) % reactors.Length)];
 
     /// <summary>Called on the connection's reactor.</summary>
     internal void Accept(Connection connection)
     {
-        connection.Contain(accepted);
-        connection.Receive();
+        connection.RunGuarded(onAccepted);
+        connection.EnsureReceiving();
     }
 }

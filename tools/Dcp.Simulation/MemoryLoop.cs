@@ -14,7 +14,7 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
     internal void Start()
     {
         _started = true;
-        new Thread(Body) { IsBackground = true, Name = $"memory reactor {reactor.Index}" }.Start();
+        new Thread(Run) { IsBackground = true, Name = $"memory reactor {reactor.Index}" }.Start();
     }
 
     /// <summary>Aborts all open connections and stops the thread.</summary>
@@ -36,9 +36,9 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
             Monitor.Pulse(_gate);
     }
 
-    private void Body()
+    private void Run()
     {
-        reactor.Stay(() => _stopped, Sleep);
+        reactor.RunUntil(() => _stopped, Sleep);
         _ended.SetResult();
     }
 
@@ -48,12 +48,12 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
         {
             Interlocked.Exchange(ref _sleeping, 1);
             if (!reactor.IsRunnable)
-                Monitor.Wait(_gate, Delay());
+                Monitor.Wait(_gate, GetSleepTime());
             Interlocked.Exchange(ref _sleeping, 0);
         }
     }
 
-    private TimeSpan Delay()
+    private TimeSpan GetSleepTime()
     {
         if (reactor.NextDue == long.MaxValue)
             return Timeout.InfiniteTimeSpan;

@@ -12,24 +12,24 @@ internal sealed class MemoryPipe(int capacity)
     private byte[]? _ring;
     private int _start;
     private int _count;
-    private bool _writerWaits;
-    private bool _readerGone;
-    private Ending _ending;
+    private bool _isWriterWaiting;
+    private bool _isReaderClosed;
+    private CloseKind _closeKind;
 
-    internal enum Ending : byte
+    internal enum CloseKind : byte
     {
         None,
-        Ended,
+        Graceful,
         Reset,
     }
 
     /// <summary>The stream's closing state, once all bytes have been read. Called by the reader.</summary>
-    internal Ending End
+    internal CloseKind EndState
     {
         get
         {
             lock (_gate)
-                return _count > 0 ? Ending.None : _ending;
+                return _count > 0 ? CloseKind.None : _closeKind;
         }
     }
 
@@ -39,7 +39,7 @@ internal sealed class MemoryPipe(int capacity)
         get
         {
             lock (_gate)
-                return _readerGone || _count < capacity;
+                return _isReaderClosed || _count < capacity;
         }
     }
 
@@ -49,31 +49,31 @@ internal sealed class MemoryPipe(int capacity)
         get
         {
             lock (_gate)
-                return _count > 0 || _ending != Ending.None;
+                return _count > 0 || _closeKind != CloseKind.None;
         }
     }
 
     /// <summary>
-    /// Returns the number of accepted bytes, 0 if the pipe is full (the reader signals when it has room), or -1 if the
+    /// Returns the number of accepted bytes, 0 if the pipe is full (the reader signals when it has space), or -1 if the
     /// reader has closed.
     /// </summary>
     internal int Write(ReadOnlySpan<byte> bytes)
     {
         lock (_gate)
         {
-            if (_readerGone)
+            if (_isReaderClosed)
                 return -1;
-            var taken = Math.Min(bytes.Length, capacity - _count);
-            _writerWaits = taken < bytes.Length;
-            if (taken == 0)
+            var accepted = Math.Min(bytes.Length, capacity - _count);
+            _isWriterWaiting = accepted < bytes.Length;
+            if (accepted == 0)
                 return 0;
             _ring ??= ArrayPool<byte>.Shared.Rent(capacity);
-            var at = (_start + _count) % capacity;
-            var first = Math.Min(taken, capacity - at);
-            bytes[..first].CopyTo(_ring.AsSpan(at));
-            bytes[first..taken].CopyTo(_ring);
-            _count += taken;
-            return taken;
+            var offset = (_start + _count) % capacity;
+            var first = Math.Min(accepted, capacity - offset);
+            bytes[..first].CopyTo(_ring.AsSpan(offset));
+            bytes[first..accepted].CopyTo(_ring);
+            _count += accepted;
+            return accepted;
         }
     }
 
@@ -84,34 +84,36 @@ internal sealed class MemoryPipe(int capacity)
             return _ring.AsSpan(_start, Math.Min(_count, capacity - _start));
     }
 
-    /// <summary>Removes bytes from the front. True if a writer is waiting for room.</summary>
+    /// <summary>Removes bytes from the front. True if a writer is waiting for space.</summary>
     internal bool Remove(int count)
     {
         lock (_gate)
         {
-            if (_readerGone)
+            if (_isReaderClosed)
                 return false;
             count = Math.Min(count, _count);
             _start = (_start + count) % capacity;
             _count -= count;
             if (_count == 0)
                 Free();
-            var wake = _writerWaits;
-            _writerWaits = false;
+            var wake = _isWriterWaiting;
+            _isWriterWaiting = false;
             return wake;
         }
     }
 
-    /// <summary>Closes the writing side. A reset keeps only the first <paramref name="keep"/> unread bytes.</summary>
-    internal void CloseWriter(Ending ending, int keep = int.MaxValue)
+    /// <summary>
+    /// Closes the writing side. A reset keeps only the first <paramref name="keptBytes"/> unread bytes.
+    /// </summary>
+    internal void CloseWriter(CloseKind closeKind, int keptBytes = int.MaxValue)
     {
         lock (_gate)
         {
-            if (_ending == Ending.None || ending == Ending.Reset)
-                _ending = ending;
-            if (keep >= _count)
+            if (_closeKind == CloseKind.None || closeKind == CloseKind.Reset)
+                _closeKind = closeKind;
+            if (keptBytes >= _count)
                 return;
-            _count = keep;
+            _count = keptBytes;
             if (_count == 0)
                 Free();
         }
@@ -122,8 +124,8 @@ internal sealed class MemoryPipe(int capacity)
     {
         lock (_gate)
         {
-            var lost = _count > 0 || _writerWaits;
-            _readerGone = true;
+            var lost = _count > 0 || _isWriterWaiting;
+            _isReaderClosed = true;
             _count = 0;
             Free();
             return lost;

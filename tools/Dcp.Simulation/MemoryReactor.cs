@@ -11,20 +11,20 @@ public sealed class MemoryReactor : Reactor
 {
     private readonly MemoryTransport _transport;
     private readonly List<Slot<Connection>> _sends = [];
-    private readonly ConcurrentQueue<IMemoryEnd> _arrived = new();
-    private readonly List<Slot<IMemoryEnd>> _work = [];
+    private readonly ConcurrentQueue<IMemoryConnection> _incoming = new();
+    private readonly List<Slot<IMemoryConnection>> _work = [];
     private readonly HashSet<Connection> _open = [];
     private readonly MemoryLoop _loop;
 
-    internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, MemoryChance chance)
+    internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, MemoryChoices choices)
         : base(index, clock)
     {
         _transport = transport;
-        Chance = chance;
+        Choices = choices;
         _loop = new MemoryLoop(this);
     }
 
-    internal MemoryChance Chance { get; }
+    internal MemoryChoices Choices { get; }
 
     internal MemoryLoop Loop => _loop;
 
@@ -34,17 +34,17 @@ public sealed class MemoryReactor : Reactor
         || HasReady
         || _sends.Count > 0
         || _work.Count > 0
-        || !_arrived.IsEmpty
-        || NextTimer <= Clock.GetTimestamp();
+        || !_incoming.IsEmpty
+        || NextTimerAt <= Clock.GetTimestamp();
 
     /// <summary>The time of the next timer.</summary>
-    internal long NextDue => NextTimer;
+    internal long NextDue => NextTimerAt;
 
     internal override ValueTask<ConnectResult> OpenAsync(EndPoint endPoint, SocketSettings settings, TimeSpan timeout)
     {
-        TaskCompletionSource<ConnectResult> done = new();
-        _transport.Open(this, endPoint, null, timeout, done.SetResult);
-        return new ValueTask<ConnectResult>(done.Task);
+        TaskCompletionSource<ConnectResult> completion = new();
+        _transport.Open(this, endPoint, null, timeout, completion.SetResult);
+        return new ValueTask<ConnectResult>(completion.Task);
     }
 
     /// <summary>
@@ -55,19 +55,19 @@ public sealed class MemoryReactor : Reactor
     {
         if (_loop.IsStarted)
             return base.OffloadAsync(computation);
-        TaskCompletionSource<T> done = new();
+        TaskCompletionSource<T> completion = new();
         Post(() =>
         {
             try
             {
-                done.SetResult(computation());
+                completion.SetResult(computation());
             }
-            catch (Exception failure) when (!done.Task.IsCompleted)
+            catch (Exception failure) when (!completion.Task.IsCompleted)
             {
-                done.SetException(failure);
+                completion.SetException(failure);
             }
         });
-        return done.Task;
+        return completion.Task;
     }
 
     internal override void QueueSend(Connection connection) => _sends.Add(new(connection));
@@ -75,52 +75,52 @@ public sealed class MemoryReactor : Reactor
     internal void Add(Connection connection)
     {
         _open.Add(connection);
-        Connections++;
+        ConnectionCount++;
     }
 
     internal void Remove(Connection connection)
     {
         if (_open.Remove(connection))
-            Connections--;
+            ConnectionCount--;
     }
 
     /// <summary>Schedules a connection's work. Any thread.</summary>
-    internal void Attend(IMemoryEnd end)
+    internal void ScheduleWork(IMemoryConnection end)
     {
-        _arrived.Enqueue(end);
+        _incoming.Enqueue(end);
         if (!IsCurrent)
             Wake();
     }
 
     /// <summary>Runs an action as this reactor, outside of its turns.</summary>
-    internal void Within(Action action)
+    internal void RunInContext(Action action)
     {
         using var scope = Enter();
-        Refresh();
+        UpdateNow();
         action();
         RunReady();
     }
 
     /// <summary>Runs this reactor on the calling thread until <paramref name="stopped"/>.</summary>
-    internal void Stay(Func<bool> stopped, Action sleep)
+    internal void RunUntil(Func<bool> stopped, Action sleep)
     {
         using var scope = Enter();
         while (!stopped())
         {
-            TakeTurn();
+            RunOrderedTurn();
             if (!IsRunnable && !stopped())
                 sleep();
         }
     }
 
     /// <summary>Runs one turn, which is the work of a real loop between two waits.</summary>
-    internal void Turn()
+    internal void RunTurn()
     {
         using var scope = Enter();
-        if (Chance.IsShuffled)
-            TakeShuffledTurn();
+        if (Choices.IsShuffled)
+            RunShuffledTurn();
         else
-            TakeTurn();
+            RunOrderedTurn();
     }
 
     internal void AbortAll()
@@ -130,75 +130,75 @@ public sealed class MemoryReactor : Reactor
     }
 
     internal string Describe() =>
-        $"reactor {Index}: {(HasPosted ? "posted work, " : "")}{(HasReady ? "waiters, " : "")}{_work.Count + _arrived.Count} of {Connections} connection(s) with work";
+        $"reactor {Index}: {(HasPosted ? "posted work, " : "")}{(HasReady ? "waiters, " : "")}{_work.Count + _incoming.Count} of {ConnectionCount} connection(s) with work";
 
     private protected override void Wake() => _loop.Wake();
 
-    private void TakeTurn()
+    private void RunOrderedTurn()
     {
-        Turns++;
-        Refresh();
+        TurnCount++;
+        UpdateNow();
         RunReady();
         RunTimers();
         RunPosted();
-        Collect();
+        DrainIncoming();
         for (var i = 0; i < _work.Count; i++)
-            Look(_work[i].Item);
+            Dispatch(_work[i].Item);
         _work.Clear();
         SendAll();
     }
 
-    private void TakeShuffledTurn()
+    private void RunShuffledTurn()
     {
-        Turns++;
-        Refresh();
-        for (var n = 1 + Chance.Pick(3); n > 0; n--)
-            TakeAny();
+        TurnCount++;
+        UpdateNow();
+        for (var n = 1 + Choices.Pick(3); n > 0; n--)
+            RunRandomStep();
         SendAll();
     }
 
-    private void TakeAny()
+    private void RunRandomStep()
     {
         RunReady();
-        Collect();
-        switch (Chance.Pick(2 + Math.Min(_work.Count, 4)))
+        DrainIncoming();
+        switch (Choices.Pick(2 + Math.Min(_work.Count, 4)))
         {
             case 0:
                 RunTimers();
                 break;
             case 1:
-                RunPosted(1 + Chance.Pick(2));
+                RunPosted(1 + Choices.Pick(2));
                 break;
             default:
-                var at = Chance.Pick(_work.Count);
-                var end = _work[at].Item;
-                _work.RemoveAt(at);
-                Look(end);
+                var index = Choices.Pick(_work.Count);
+                var end = _work[index].Item;
+                _work.RemoveAt(index);
+                Dispatch(end);
                 break;
         }
     }
 
-    private void Collect()
+    private void DrainIncoming()
     {
-        for (var n = _arrived.Count; n > 0 && _arrived.TryDequeue(out var end); n--)
+        for (var n = _incoming.Count; n > 0 && _incoming.TryDequeue(out var end); n--)
             _work.Add(new(end));
     }
 
-    private void Look(IMemoryEnd end)
+    private void Dispatch(IMemoryConnection end)
     {
-        var home = end.Home;
+        var home = end.HomeReactor;
         if (home == this)
-            end.Work(Chance);
+            end.Process(Choices);
         else
-            home?.Attend(end); // Null if it has moved. In between, it is called on arrival.
+            home?.ScheduleWork(end); // Null if it has moved. In between, it is called on arrival.
     }
 
     private void SendAll()
     {
         for (var i = 0; i < _sends.Count; i++)
         {
-            var at = i + Chance.Pick(_sends.Count - i);
-            (_sends[i], _sends[at]) = (_sends[at], _sends[i]);
+            var index = i + Choices.Pick(_sends.Count - i);
+            (_sends[i], _sends[index]) = (_sends[index], _sends[i]);
             _sends[i].Item.SendQueued();
         }
 

@@ -16,9 +16,9 @@ public sealed class MemoryTransport : Transport
     private readonly MemorySettings _settings;
     private readonly MemoryReactor[] _reactors;
     private readonly MemoryReactor[] _all;
-    private readonly MemoryNames _names = new();
+    private readonly MemoryListenerTable _listeners = new();
     private readonly MemoryClock? _clock;
-    private readonly ConcurrentDictionary<EndPoint, Func<MemoryScript>> _scripts = new();
+    private readonly ConcurrentDictionary<EndPoint, Func<ScriptedPeer>> _scripts = new();
     private int _connections;
     private bool _running;
 
@@ -26,10 +26,10 @@ public sealed class MemoryTransport : Transport
     {
         _settings = settings ?? MemorySettings.Default;
         _clock = _settings.Clock is null ? new MemoryClock() : null;
-        Chance = new MemoryChance(_settings.Seed);
-        _reactors = [.. Enumerable.Range(0, _settings.Reactors).Select(NewReactor)];
-        Outside = NewReactor(_settings.Reactors);
-        _all = [.. _reactors, Outside];
+        Choices = new MemoryChoices(_settings.Seed);
+        _reactors = [.. Enumerable.Range(0, _settings.Reactors).Select(CreateReactor)];
+        TestReactor = CreateReactor(_settings.Reactors);
+        _all = [.. _reactors, TestReactor];
     }
 
     public override string Name => "memory";
@@ -40,7 +40,7 @@ public sealed class MemoryTransport : Transport
     public TimeProvider Clock => _clock ?? _settings.Clock!;
 
     /// <summary>A hash of all events so far, which is the same for identical runs.</summary>
-    public ulong Fingerprint => Chance.Fingerprint;
+    public ulong Fingerprint => Choices.Fingerprint;
 
     /// <summary>The user and process id that the accepting side sees for new connections over Unix sockets.</summary>
     public (uint UserId, int ProcessId)? Credentials { get; set; }
@@ -48,12 +48,12 @@ public sealed class MemoryTransport : Transport
     /// <summary>
     /// An additional reactor, not in <see cref="Reactors"/>, for the test's side of connections.
     /// </summary>
-    internal MemoryReactor Outside { get; }
+    internal MemoryReactor TestReactor { get; }
 
-    internal MemoryChance Chance { get; }
+    internal MemoryChoices Choices { get; }
 
-    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> accepted) =>
-        _names.Bind(endPoint, settings, accepted, _reactors);
+    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
+        _listeners.Bind(endPoint, settings, onAccepted, _reactors);
 
     /// <summary>
     /// Runs until all remaining work is waiting for a timer. Call it from outside the reactors.
@@ -71,13 +71,13 @@ public sealed class MemoryTransport : Transport
             for (var turns = 0; ; turns++)
             {
                 if (turns == limit)
-                    throw new InvalidOperationException(NotAtRest(limit));
+                    throw new InvalidOperationException(DescribeBusyReactors(limit));
                 if (_clock is not null && _clock.FireDue())
                     continue;
-                if (Choose(ref next) is not { } reactor)
+                if (ChooseRunnable(ref next) is not { } reactor)
                     return;
-                Chance.Note(reactor.Index, turns);
-                reactor.Turn();
+                Choices.RecordEvent(reactor.Index, turns);
+                reactor.RunTurn();
             }
         }
         finally
@@ -106,7 +106,7 @@ public sealed class MemoryTransport : Transport
     /// <summary>
     /// Runs an action immediately in a reactor's context, so that it may use the reactor's connections.
     /// </summary>
-    public static void Within(Reactor reactor, Action action) => ((MemoryReactor)reactor).Within(action);
+    public static void RunInContext(Reactor reactor, Action action) => ((MemoryReactor)reactor).RunInContext(action);
 
     /// <summary>Gives each reactor a thread. Needs a real <see cref="MemorySettings.Clock"/> and no seed.</summary>
     public void StartThreads()
@@ -127,36 +127,36 @@ public sealed class MemoryTransport : Transport
         }
 
         foreach (var reactor in _all)
-            reactor.Within(reactor.AbortAll);
+            reactor.RunInContext(reactor.AbortAll);
         Run();
     }
 
     /// <summary>Silently drops connection attempts to an address.</summary>
-    public void Swallow(EndPoint endPoint) => _names.Swallow(endPoint);
+    public void Blackhole(EndPoint endPoint) => _listeners.Blackhole(endPoint);
 
     /// <summary>Serves each connection to the address with a new script. Any thread.</summary>
-    public void Answer(EndPoint endPoint, Func<MemoryScript> script) => _scripts[endPoint] = script;
+    public void ServeScripted(EndPoint endPoint, Func<ScriptedPeer> script) => _scripts[endPoint] = script;
 
     /// <summary>Connects a script to a listener. Any thread.</summary>
     /// <exception cref="SocketException">There is no listener.</exception>
-    public void Arrive(EndPoint endPoint, MemoryScript script)
+    public void ConnectScripted(EndPoint endPoint, ScriptedPeer script)
     {
-        var listener = _names.Find(endPoint) ?? throw new SocketException((int)SocketError.ConnectionRefused);
-        MemoryAddress address = new(endPoint, _names.ClientAddress(endPoint), null, null);
-        ScriptedConnection connection = new(listener.Next(Chance), script, address);
+        var listener = _listeners.Find(endPoint) ?? throw new SocketException((int)SocketError.ConnectionRefused);
+        MemoryAddress address = new(endPoint, _listeners.AllocateClientAddress(endPoint), null, null);
+        ScriptedConnection connection = new(listener.NextReactor(Choices), script, address);
         connection.Reactor.Post(() =>
         {
-            connection.Join();
+            connection.Register();
             listener.Accept(connection);
         });
     }
 
-    /// <summary>Listens on behalf of a test's peer. All its connections run on <see cref="Outside"/>.</summary>
-    internal Listener ListenOutside(EndPoint endPoint, Action<Connection> accepted) =>
-        _names.Bind(endPoint, ListenSettings.Default, accepted, [Outside]);
+    /// <summary>Listens on behalf of a test's peer. All its connections run on <see cref="TestReactor"/>.</summary>
+    internal Listener ListenOnTestReactor(EndPoint endPoint, Action<Connection> onAccepted) =>
+        _listeners.Bind(endPoint, ListenSettings.Default, onAccepted, [TestReactor]);
 
     /// <summary>
-    /// Opens a connection. Calls <paramref name="done"/> on <paramref name="reactor"/> once the connection is
+    /// Opens a connection. Calls <paramref name="onConnected"/> on <paramref name="reactor"/> once the connection is
     /// receiving.
     /// </summary>
     internal void Open(
@@ -164,13 +164,13 @@ public sealed class MemoryTransport : Transport
         EndPoint endPoint,
         EndPoint? from,
         TimeSpan timeout,
-        Action<ConnectResult> done
+        Action<ConnectResult> onConnected
     )
     {
-        if (_names.IsSwallowed(endPoint))
+        if (_listeners.IsBlackholed(endPoint))
         {
             if (timeout > TimeSpan.Zero)
-                reactor.Schedule(timeout, () => done(ConnectResult.Failed(SocketError.TimedOut)));
+                reactor.Schedule(timeout, () => onConnected(ConnectResult.Failed(SocketError.TimedOut)));
             return;
         }
 
@@ -179,69 +179,69 @@ public sealed class MemoryTransport : Transport
             ScriptedConnection scripted = new(
                 reactor,
                 script(),
-                new MemoryAddress(_names.ClientAddress(endPoint), endPoint, null, null)
+                new MemoryAddress(_listeners.AllocateClientAddress(endPoint), endPoint, null, null)
             );
             reactor.Post(() =>
             {
-                scripted.Join();
-                scripted.Receive();
-                done(ConnectResult.Connected(scripted));
+                scripted.Register();
+                scripted.EnsureReceiving();
+                onConnected(ConnectResult.Connected(scripted));
             });
             return;
         }
 
-        if (_names.Find(endPoint) is not { } listener)
+        if (_listeners.Find(endPoint) is not { } listener)
         {
-            reactor.Post(() => done(ConnectResult.Failed(SocketError.ConnectionRefused)));
+            reactor.Post(() => onConnected(ConnectResult.Failed(SocketError.ConnectionRefused)));
             return;
         }
 
-        var local = from ?? _names.ClientAddress(endPoint);
+        var local = from ?? _listeners.AllocateClientAddress(endPoint);
         var credentials = endPoint is UnixDomainSocketEndPoint ? Credentials : null;
         var id = Interlocked.Add(ref _connections, 2);
-        MemoryPipe there = new(_settings.PipeCapacity);
-        MemoryPipe back = new(_settings.PipeCapacity);
-        MemoryConnection client = new(reactor, id, back, there, new MemoryAddress(local, endPoint, null, null));
+        MemoryPipe outbound = new(_settings.PipeCapacity);
+        MemoryPipe inbound = new(_settings.PipeCapacity);
+        MemoryConnection client = new(reactor, id, inbound, outbound, new MemoryAddress(local, endPoint, null, null));
         MemoryConnection server = new(
-            listener.Next(reactor.Chance),
+            listener.NextReactor(reactor.Choices),
             id + 1,
-            there,
-            back,
+            outbound,
+            inbound,
             new MemoryAddress(listener.LocalEndPoint, local, credentials?.UserId, credentials?.ProcessId)
         );
         MemoryConnection.Pair(client, server);
         server.Reactor.Post(() =>
         {
-            server.Join();
+            server.Register();
             listener.Accept(server);
         });
         reactor.Post(() =>
         {
-            client.Join();
-            client.Receive();
-            done(ConnectResult.Connected(client));
+            client.Register();
+            client.EnsureReceiving();
+            onConnected(ConnectResult.Connected(client));
         });
     }
 
-    private MemoryReactor NewReactor(int index) =>
-        new(this, index, Clock, _clock is null ? new MemoryChance(null) : Chance);
+    private MemoryReactor CreateReactor(int index) =>
+        new(this, index, Clock, _clock is null ? new MemoryChoices(null) : Choices);
 
-    private MemoryReactor? Choose(ref int next)
+    private MemoryReactor? ChooseRunnable(ref int next)
     {
-        var start = Chance.IsShuffled ? Chance.Pick(_all.Length) : next;
+        var start = Choices.IsShuffled ? Choices.Pick(_all.Length) : next;
         for (var i = 0; i < _all.Length; i++)
         {
-            var at = (start + i) % _all.Length;
-            if (!_all[at].IsRunnable)
+            var index = (start + i) % _all.Length;
+            if (!_all[index].IsRunnable)
                 continue;
-            next = at + 1;
-            return _all[at];
+            next = index + 1;
+            return _all[index];
         }
 
         return null;
     }
 
-    private string NotAtRest(int limit)
+    private string DescribeBusyReactors(int limit)
     {
         var busy = _all.Where(reactor => reactor.IsRunnable).Select(reactor => reactor.Describe());
         var seed = _settings.Seed is { } value ? $" (seed {value})" : "";

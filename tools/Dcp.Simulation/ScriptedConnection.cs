@@ -4,15 +4,15 @@ using Dcp.Net;
 namespace Dcp.Simulation;
 
 /// <summary>
-/// A connection with a <see cref="MemoryScript"/> as its other end. Both run on the same reactor and migrate together.
+/// A connection with a <see cref="ScriptedPeer"/> as its other end. Both run on the same reactor and migrate together.
 /// </summary>
-internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript script, MemoryAddress address)
+internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer script, MemoryAddress address)
     : Connection(reactor),
-        IMemoryEnd
+        IMemoryConnection
 {
-    private byte[] _answer = new byte[256];
+    private byte[] _response = new byte[256];
     private int _length;
-    private volatile MemoryReactor? _home;
+    private volatile MemoryReactor? _homeReactor;
     private Block? _sending;
     private bool _queued;
     private bool _receiving;
@@ -23,9 +23,9 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
 
     public override EndPoint? LocalEndPoint => address.Local;
 
-    public MemoryReactor? Home => _home;
+    public MemoryReactor? HomeReactor => _homeReactor;
 
-    public void Work(MemoryChance chance)
+    public void Process(MemoryChoices choices)
     {
         _queued = false;
         Send();
@@ -41,9 +41,9 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
     }
 
     /// <summary>Registers with its first reactor. Runs on that reactor.</summary>
-    internal void Join()
+    internal void Register()
     {
-        Add(script.Opening.Span);
+        Add(script.InitialBytes.Span);
         Attach();
     }
 
@@ -83,7 +83,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
     private protected override void Detach()
     {
         ((MemoryReactor)Reactor).Remove(this);
-        _home = null;
+        _homeReactor = null;
         _queued = false;
     }
 
@@ -91,7 +91,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
     {
         var home = (MemoryReactor)Reactor;
         home.Add(this);
-        _home = home;
+        _homeReactor = home;
     }
 
     private void Notify()
@@ -99,7 +99,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
         if (_queued)
             return;
         _queued = true;
-        ((MemoryReactor)Reactor).Attend(this);
+        ((MemoryReactor)Reactor).ScheduleWork(this);
     }
 
     private void Send()
@@ -108,7 +108,7 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
             return;
         _sending = null;
         if (!_released)
-            Add(script.Answer(block.Filled).Span);
+            Add(script.Respond(block.WrittenSpan).Span);
         OnSent(_released ? 0 : block.Length);
     }
 
@@ -116,15 +116,15 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, MemoryScript scr
     {
         var length = _length;
         _length = 0;
-        fixed (byte* data = _answer)
+        fixed (byte* data = _response)
             OnReceived(data, length);
     }
 
     private void Add(ReadOnlySpan<byte> bytes)
     {
-        if (_answer.Length - _length < bytes.Length)
-            Array.Resize(ref _answer, Math.Max(_answer.Length * 2, _length + bytes.Length));
-        bytes.CopyTo(_answer.AsSpan(_length));
+        if (_response.Length - _length < bytes.Length)
+            Array.Resize(ref _response, Math.Max(_response.Length * 2, _length + bytes.Length));
+        bytes.CopyTo(_response.AsSpan(_length));
         _length += bytes.Length;
     }
 }

@@ -12,12 +12,12 @@ internal class OptionSet<T>
     internal Option Add<TValue>(Option<TValue> option, Func<T, TValue, T> set)
     {
         _options.Add(option);
-        _readers.Add((values, parsed) => parsed.GetValue(option) is { } given ? set(values, given) : values);
+        _readers.Add((values, parsed) => parsed.GetValue(option) is { } value ? set(values, value) : values);
         return option;
     }
 
-    internal void Flag(string name, string description, Func<T, T> set) =>
-        Add(new Option<bool>(name) { Description = description }, (values, given) => given ? set(values) : values);
+    internal void AddFlag(string name, string description, Func<T, T> set) =>
+        Add(new Option<bool>(name) { Description = description }, (values, value) => value ? set(values) : values);
 
     internal void AddTo(Command command)
     {

@@ -7,13 +7,13 @@ namespace Dcp.Workload;
 /// <summary>Creates a workload's tables and loads its data.</summary>
 internal sealed class WorkloadSetup(TimeProvider time)
 {
-    private const string Name = "dcp workload init";
+    private const string ApplicationName = "dcp workload init";
 
     /// <summary>Reloads the data at the same size.</summary>
     /// <param name="runArguments">The run's arguments, some of which may apply to the data.</param>
     /// <exception cref="BadInputException">The workload's data has not been loaded.</exception>
-    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
-    public async Task RunAgainAsync(
+    /// <exception cref="ExternalFailureException">The database is unreachable or returned an error.</exception>
+    public async Task ReloadAsync(
         string workloadName,
         string uri,
         IReadOnlyDictionary<string, string> runArguments,
@@ -26,9 +26,9 @@ internal sealed class WorkloadSetup(TimeProvider time)
             .ToDictionary();
         if (workload.MainTable is string table)
         {
-            var data = await ConnectionFactory.VisitAsync(
+            var data = await ConnectionFactory.WithConnectionAsync(
                 PostgresUri.Parse(uri),
-                Name,
+                ApplicationName,
                 null,
                 (connection, _) => LoadedData.ReadAsync(connection, table, cancellation),
                 cancellation
@@ -39,7 +39,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
                 );
         }
 
-        await RunAsync(workloadName, uri, arguments, Silent, cancellation);
+        await RunAsync(workloadName, uri, arguments, NoProgress, cancellation);
     }
 
     /// <param name="arguments">The <see cref="IWorkload.InitArguments"/> that differ from their defaults.</param>
@@ -48,7 +48,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
     /// <exception cref="BadInputException">
     /// The workload, URI or an argument is invalid, or unrelated tables have the same names.
     /// </exception>
-    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="ExternalFailureException">The database is unreachable or returned an error.</exception>
     public async Task<TimeSpan> RunAsync(
         string workloadName,
         string uri,
@@ -58,21 +58,21 @@ internal sealed class WorkloadSetup(TimeProvider time)
     )
     {
         var workload = WorkloadRegistry.Find(workloadName);
-        var checkedArguments = WorkloadArguments.Check(workload.InitArguments, arguments);
+        var checkedArguments = WorkloadArguments.Validate(workload.InitArguments, arguments);
         var target = PostgresUri.Parse(uri);
         if (target.Ignored.Count > 0)
             progress.Report($"ignored URI parameters: {string.Join(", ", target.Ignored)}");
-        var began = time.GetTimestamp();
-        await ConnectionFactory.VisitAsync(
+        var startedAt = time.GetTimestamp();
+        await ConnectionFactory.WithConnectionAsync(
             target,
-            Name,
+            ApplicationName,
             null,
             (connection, server) =>
                 workload.InitializeAsync(connection, server.Dialect, checkedArguments, progress, cancellation),
             cancellation
         );
-        return time.GetElapsedTime(began);
+        return time.GetElapsedTime(startedAt);
     }
 
-    private static IProgress<string> Silent { get; } = new Progress<string>();
+    private static IProgress<string> NoProgress { get; } = new Progress<string>();
 }

@@ -10,7 +10,7 @@ internal static class WorkloadVerification
     /// <exception cref="BadInputException">
     /// The workload or URI is invalid, or there is nothing to check.
     /// </exception>
-    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
+    /// <exception cref="ExternalFailureException">The database is unreachable or returned an error.</exception>
     public static Task<IReadOnlyList<WorkloadCheck>> RunAsync(
         string workloadName,
         string uri,
@@ -18,7 +18,7 @@ internal static class WorkloadVerification
     )
     {
         var workload = WorkloadRegistry.Find(workloadName);
-        return ConnectionFactory.VisitAsync(
+        return ConnectionFactory.WithConnectionAsync(
             PostgresUri.Parse(uri),
             "dcp workload verify",
             workloadName,

@@ -8,52 +8,52 @@ namespace Dcp.Cli.Admin;
 /// <summary>Connects to a console for a verb.</summary>
 internal static class ConsoleLogin
 {
-    private const string WaysToGive = "set PGPASSWORD, or add it to ~/.pgpass";
+    private const string PasswordHint = "set PGPASSWORD, or add it to ~/.pgpass";
 
-    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(10);
 
-    /// <exception cref="OutsideFailedException">The console cannot be reached, or refuses the login.</exception>
+    /// <exception cref="ExternalFailureException">The console cannot be reached, or refuses the login.</exception>
     internal static async Task<SimpleQueryClient> ConnectAsync(
         SimpleQuerySettings settings,
         CancellationToken cancellation
     )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(s_connectLimit);
+        limit.CancelAfter(s_connectTimeout);
         try
         {
             return await SimpleQueryClient.ConnectAsync(settings, limit.Token);
         }
         catch (LoginRefusedException e) when (settings.Password is null)
         {
-            throw new OutsideFailedException(
-                $"the console at {settings.Shown} requires a password for user {settings.User}: {WaysToGive}",
+            throw new ExternalFailureException(
+                $"the console at {settings.DisplayName} requires a password for user {settings.User}: {PasswordHint}",
                 e
             );
         }
         catch (SocketException e)
             when (e.SocketErrorCode == SocketError.AddressNotAvailable && settings.EndPoint is UnixDomainSocketEndPoint)
         {
-            throw new OutsideFailedException(
-                $"cannot reach the console at {settings.Shown}: the socket does not exist; is dcp running?",
+            throw new ExternalFailureException(
+                $"cannot reach the console at {settings.DisplayName}: the socket does not exist; is dcp running?",
                 e
             );
         }
         catch (Exception e) when (e is SocketException or IOException)
         {
-            throw new OutsideFailedException($"cannot reach the console at {settings.Shown}: {e.Message}", e);
+            throw new ExternalFailureException($"cannot reach the console at {settings.DisplayName}: {e.Message}", e);
         }
         catch (ServerErrorException e)
         {
-            throw new OutsideFailedException(
-                $"the console at {settings.Shown} rejected user {settings.User}: {e.Message}{Hint(settings)}",
+            throw new ExternalFailureException(
+                $"the console at {settings.DisplayName} rejected user {settings.User}: {e.Message}{GetHint(settings)}",
                 e
             );
         }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
-            throw new OutsideFailedException(
-                $"the console at {settings.Shown} did not respond within {s_connectLimit.TotalSeconds:0} s",
+            throw new ExternalFailureException(
+                $"the console at {settings.DisplayName} did not respond within {s_connectTimeout.TotalSeconds:0} s",
                 e
             );
         }
@@ -63,11 +63,11 @@ internal static class ConsoleLogin
     /// Advice for a failed login. A password from a file is easily forgotten, and on the Unix socket the operating
     /// system user matters.
     /// </summary>
-    private static string Hint(SimpleQuerySettings settings) =>
-        settings.PasswordFrom is { } path ? $" (the password is from \"{path}\")"
+    private static string GetHint(SimpleQuerySettings settings) =>
+        settings.PasswordSource is { } path ? $" (the password is from \"{path}\")"
         : settings.Password is not null ? ""
         : settings.EndPoint is UnixDomainSocketEndPoint && settings.User == DcpConfig.ConsoleDatabase
             ? ". Run this command as root or as dcp's user, or pass a user from admin_users or stats_users "
                 + "with --user"
-        : $". The user must be in admin_users or stats_users. To supply a password, {WaysToGive}";
+        : $". The user must be in admin_users or stats_users. To supply a password, {PasswordHint}";
 }

@@ -45,20 +45,20 @@ internal sealed class ConsoleOptions(string applicationName)
         var words = parsed.GetValue(Words) ?? [];
         var user = parsed.GetValue(User);
         var warnings = parsed.InvocationConfiguration.Error;
-        var variables = EnvironmentVariables.OfProcess();
+        var variables = EnvironmentVariables.FromProcess();
         if (parsed.GetValue(Config) is { } file)
-            return (WithPassword(Of(ConfigSource.Find(file, variables)!, user), warnings), words);
-        var isNamed =
+            return (WithPassword(FromConfig(ConfigSource.Find(file, variables)!, user), warnings), words);
+        var hasConnInfo =
             words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
         // A container has one dcp, whose configuration this process finds in the same way.
-        if (!isNamed && variables.IsInContainer)
-            return (WithPassword(Of(ConfigSource.Find(null, variables)!, user), warnings), words);
-        if (!isNamed)
+        if (!hasConnInfo && variables.IsInContainer)
+            return (WithPassword(FromConfig(ConfigSource.Find(null, variables)!, user), warnings), words);
+        if (!hasConnInfo)
             throw new BadInputException(
                 "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
                     + "or --config FILE"
             );
-        var settings = OfText(words[0]);
+        var settings = ParseConnectionString(words[0]);
         if (user is not null)
             settings.Username = user;
         return (WithPassword(settings, warnings), words[1..]);
@@ -69,24 +69,24 @@ internal sealed class ConsoleOptions(string applicationName)
     /// a container whose files are read-only.
     /// </summary>
     /// <exception cref="InvalidDataException">The configuration has errors.</exception>
-    internal static SimpleQuerySettings AddressOf(ConfigSource source, string applicationName)
+    internal static SimpleQuerySettings GetAddress(ConfigSource source, string applicationName)
     {
         var pooler = Load(source);
         if (
             pooler.ListenAddr.Names.Count > 0
-            && !Path.Exists(Target.SocketPathOf(pooler.UnixSocketDir, pooler.ListenPort))
+            && !Path.Exists(Target.GetSocketPath(pooler.UnixSocketDir, pooler.ListenPort))
         )
             pooler = pooler with { UnixSocketDir = "" };
-        return ClientSettings.From(Of(pooler, source.Name, null), applicationName);
+        return ClientSettings.From(FromConfig(pooler, source.Name, null), applicationName);
     }
 
-    private static NpgsqlConnectionStringBuilder OfText(string text)
+    private static NpgsqlConnectionStringBuilder ParseConnectionString(string text)
     {
         if (text.Contains("://", StringComparison.Ordinal))
             return PostgresUri.ParseConsole(text).Settings;
-        var pairs = PairReader.Read(text, out var wrong);
-        if (wrong is not null)
-            throw new BadInputException($"invalid connection string: {wrong}");
+        var pairs = PairReader.Read(text, out var error);
+        if (error is not null)
+            throw new BadInputException($"invalid connection string: {error}");
         var settings = PostgresUri.ConsoleSettings();
         foreach (var (name, value) in pairs)
             settings.Set(name, value);
@@ -102,17 +102,19 @@ internal sealed class ConsoleOptions(string applicationName)
             );
     }
 
-    private static NpgsqlConnectionStringBuilder Of(ConfigSource source, string? user) =>
-        Of(Load(source), source.Name, user);
+    private static NpgsqlConnectionStringBuilder FromConfig(ConfigSource source, string? user) =>
+        FromConfig(Load(source), source.Name, user);
 
-    private static NpgsqlConnectionStringBuilder Of(PoolerSettings pooler, string file, string? user)
+    private static NpgsqlConnectionStringBuilder FromConfig(PoolerSettings pooler, string file, string? user)
     {
         var settings = PostgresUri.ConsoleSettings();
         settings.Set("port", pooler.ListenPort.ToString(System.Globalization.CultureInfo.InvariantCulture));
         settings.Set("user", user ?? DcpConfig.ConsoleDatabase);
         settings.Set(
             "host",
-            pooler.UnixSocketDir.Length > 0 ? SocketDirectory(pooler, file) : OwnAddress(pooler.ListenAddr.Names)
+            pooler.UnixSocketDir.Length > 0
+                ? FindSocketDirectory(pooler, file)
+                : ChooseLocalAddress(pooler.ListenAddr.Names)
         );
         return settings.Build();
     }
@@ -121,23 +123,25 @@ internal sealed class ConsoleOptions(string applicationName)
     /// A relative directory starts at dcp's working directory, which may differ from this process's. The next best
     /// guess is the file's directory.
     /// </summary>
-    private static string SocketDirectory(PoolerSettings pooler, string file)
+    private static string FindSocketDirectory(PoolerSettings pooler, string file)
     {
-        var written = pooler.UnixSocketDir;
-        if (written[0] is '/' or '@')
-            return written;
-        var here = Path.GetFullPath(written);
-        var beside = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(file))!, written);
-        return !Path.Exists(SocketIn(here)) && Path.Exists(SocketIn(beside)) ? beside : here;
+        var configured = pooler.UnixSocketDir;
+        if (configured[0] is '/' or '@')
+            return configured;
+        var inWorkingDirectory = Path.GetFullPath(configured);
+        var nextToConfig = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(file))!, configured);
+        return !Path.Exists(HasSocket(inWorkingDirectory)) && Path.Exists(HasSocket(nextToConfig))
+            ? nextToConfig
+            : inWorkingDirectory;
 
-        string SocketIn(string directory) =>
+        string HasSocket(string directory) =>
             Path.Combine(
                 directory,
                 string.Create(System.Globalization.CultureInfo.InvariantCulture, $".s.PGSQL.{pooler.ListenPort}")
             );
     }
 
-    private static string OwnAddress(IReadOnlyList<string> listen) =>
+    private static string ChooseLocalAddress(IReadOnlyList<string> listen) =>
         listen switch
         {
             [] => throw new BadInputException(
@@ -156,14 +160,14 @@ internal sealed class ConsoleOptions(string applicationName)
     {
         if (string.IsNullOrEmpty(settings.Password))
             settings.Password = Environment.GetEnvironmentVariable(PasswordVariable);
-        if (!string.IsNullOrEmpty(settings.Password) || PasswordFile.PathFor(settings) is not { } path)
+        if (!string.IsNullOrEmpty(settings.Password) || PasswordFile.GetPath(settings) is not { } path)
             return ClientSettings.From(settings, applicationName);
         settings.Password = PasswordFile.Find(path, settings, warning =>
-            warnings.WriteLine($"dcp: {AnswerText.Printable(warning)}")
+            warnings.WriteLine($"dcp: {ResultFormatter.Sanitize(warning)}")
         );
         return ClientSettings.From(settings, applicationName) with
         {
-            PasswordFrom = settings.Password is null ? null : path,
+            PasswordSource = settings.Password is null ? null : path,
         };
     }
 }

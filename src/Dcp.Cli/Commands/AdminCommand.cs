@@ -13,8 +13,8 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static class AdminCommand
 {
-    private static readonly TimeSpan s_cancelLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_cancelAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_cancelTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_cancelRetryInterval = TimeSpan.FromMilliseconds(200);
 
     internal static Command Create()
     {
@@ -46,54 +46,54 @@ internal static class AdminCommand
             if (result.GetValue(csv) && result.GetValue(json))
                 result.AddError("--csv and --json cannot be used together.");
         });
-        return command.Runs(
+        return command.WithAction(
             (parsed, interruption) =>
                 RunAsync(
                     console.Read(parsed),
-                    parsed.GetValue(csv) ? AnswerText.Csv
-                        : parsed.GetValue(json) ? AnswerText.Json
-                        : AnswerText.Table,
+                    parsed.GetValue(csv) ? ResultFormatter.FormatCsv
+                        : parsed.GetValue(json) ? ResultFormatter.FormatJson
+                        : ResultFormatter.FormatTable,
                     parsed.InvocationConfiguration,
                     interruption
                 ),
-            wrongInput: ExitCode.BadUsage,
-            interrupted: null
+            badInputCode: ExitCode.BadUsage,
+            interruptedMessage: null
         );
     }
 
     private static async Task<int> RunAsync(
         (SimpleQuerySettings Console, string[] Words) call,
-        Func<SimpleAnswer, string> format,
+        Func<SimpleQueryResult, string> format,
         InvocationConfiguration streams,
         Interruption interruption
     )
     {
         if (call.Words.Length == 0)
             throw new BadInputException("no command specified; SHOW HELP lists the commands");
-        var text = CommandWords.Join(call.Words);
+        var text = ConsoleCommandBuilder.Join(call.Words);
         using var client = await ConsoleLogin.ConnectAsync(call.Console, interruption.Token);
         try
         {
-            var answer = await AskAsync(client, text, interruption);
-            foreach (var notice in answer.Notices)
+            var result = await QueryAsync(client, text, interruption);
+            foreach (var notice in result.Notices)
                 await streams.Error.WriteLineAsync(
-                    AnswerText.Printable($"{notice.Severity}: {notice.Message}{notice.Detail}", keepLines: true)
+                    ResultFormatter.Sanitize($"{notice.Severity}: {notice.Message}{notice.Detail}", keepLines: true)
                 );
-            await streams.Output.WriteAsync(format(answer));
-            return ExitCode.Done;
+            await streams.Output.WriteAsync(format(result));
+            return ExitCode.Success;
         }
-        catch (IOException) when (EndsTheProcess(text))
+        catch (IOException) when (IsImmediateShutdown(text))
         {
-            return ExitCode.Done;
+            return ExitCode.Success;
         }
         catch (IOException e)
         {
-            throw new OutsideFailedException(
-                $"lost the connection to the console at {call.Console.Shown} before it responded: {e.Message}",
+            throw new ExternalFailureException(
+                $"lost the connection to the console at {call.Console.DisplayName} before it responded: {e.Message}",
                 e
             );
         }
-        catch (ServerErrorException) when (interruption.Happened)
+        catch (ServerErrorException) when (interruption.IsInterrupted)
         {
             return interruption.ExitCode;
         }
@@ -103,36 +103,40 @@ internal static class AdminCommand
     /// Passes an interruption on, as psql does, so that the console undoes a PAUSE. A cancel request that arrives
     /// before the command has no effect, so it is repeated until there is an answer.
     /// </summary>
-    private static async Task<SimpleAnswer> AskAsync(SimpleQueryClient client, string text, Interruption interruption)
+    private static async Task<SimpleQueryResult> QueryAsync(
+        SimpleQueryClient client,
+        string text,
+        Interruption interruption
+    )
     {
-        using CancellationTokenSource giveUp = new();
-        var answer = client.QueryAsync(text, giveUp.Token);
+        using CancellationTokenSource abort = new();
+        var result = client.QueryAsync(text, abort.Token);
         try
         {
-            return await answer.WaitAsync(interruption.Token);
+            return await result.WaitAsync(interruption.Token);
         }
-        catch (OperationCanceledException) when (interruption.Happened)
+        catch (OperationCanceledException) when (interruption.IsInterrupted)
         {
-            giveUp.CancelAfter(s_cancelLimit);
-            while (!answer.IsCompleted)
+            abort.CancelAfter(s_cancelTimeout);
+            while (!result.IsCompleted)
             {
                 try
                 {
-                    await client.CancelAsync(giveUp.Token);
+                    await client.CancelAsync(abort.Token);
                 }
                 catch (Exception e) when (e is IOException or SocketException)
                 {
                     // The answer tells whether the console is gone, or only takes no new connection.
                 }
 
-                await Task.WhenAny(answer, Task.Delay(s_cancelAgain, giveUp.Token));
+                await Task.WhenAny(result, Task.Delay(s_cancelRetryInterval, abort.Token));
             }
 
-            return await answer;
+            return await result;
         }
     }
 
     /// <summary>SHUTDOWN without an argument has no answer except the end of the connection.</summary>
-    private static bool EndsTheProcess(string text) =>
+    private static bool IsImmediateShutdown(string text) =>
         text.Trim(' ', '\t', ';').Equals("SHUTDOWN", StringComparison.OrdinalIgnoreCase);
 }

@@ -3,8 +3,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dcp.Cluster.Config;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Haproxy;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.HaproxyImport;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Hosting;
 
 namespace Dcp.Cli.Commands;
@@ -30,7 +30,7 @@ internal static class CheckCommand
         {
             Description = "Fail only if a running dcp would reject the file. Use this before a reload.",
         };
-        Option<bool> ask = new("--ask")
+        Option<bool> askOption = new("--ask")
         {
             Description =
                 "Also log in to the databases, run auth_query, and check their limits and row-level security.",
@@ -39,7 +39,7 @@ internal static class CheckCommand
         {
             json,
             reload,
-            ask,
+            askOption,
             sources,
         };
         argument.AddTo(command);
@@ -50,9 +50,9 @@ internal static class CheckCommand
                 var path = source.Name;
                 var (config, problems) = parsed.GetValue(reload)
                     ? ConfigLoader.Load(source)
-                    : await CheckAsync(source, parsed.GetValue(ask));
+                    : await CheckAsync(source, parsed.GetValue(askOption));
                 var showsSources = parsed.GetValue(sources) || source.Variables is not null;
-                var settings = config is not null && showsSources ? SettingsOf(config) : null;
+                var settings = config is not null && showsSources ? GetSettings(config) : null;
                 var ok = Count(problems, ProblemSeverity.Error) == 0;
                 var console = parsed.InvocationConfiguration;
                 if (parsed.GetValue(json))
@@ -63,7 +63,7 @@ internal static class CheckCommand
                                 ok,
                                 Count(problems, ProblemSeverity.Error),
                                 Count(problems, ProblemSeverity.Warning),
-                                problems.Select(p => new CheckReportProblem(p.Word, p.File, p.Line, p.Text)),
+                                problems.Select(p => new CheckReportProblem(p.SeverityName, p.File, p.Line, p.Text)),
                                 settings
                             ),
                             CheckReportJson.Default.CheckReport
@@ -78,10 +78,13 @@ internal static class CheckCommand
     }
 
     /// <summary>Checks a file. For an haproxy.cfg, it checks the result of <c>dcp import</c>.</summary>
-    private static async Task<(DcpConfig?, IReadOnlyList<ConfigProblem>)> CheckAsync(ConfigSource source, bool asks)
+    private static async Task<(DcpConfig?, IReadOnlyList<ConfigProblem>)> CheckAsync(
+        ConfigSource source,
+        bool queriesDatabases
+    )
     {
         var path = source.Name;
-        if (source.File is not null && HaproxyImport.IsHaproxy(path))
+        if (source.File is not null && HaproxyImporter.IsHaproxy(path))
             return (
                 null,
                 [
@@ -91,7 +94,7 @@ internal static class CheckCommand
                         0,
                         "this is an HAProxy configuration, so the results below are those of 'dcp import'"
                     ),
-                    .. HaproxyImport.Translate(path).Problems,
+                    .. HaproxyImporter.Translate(path).Problems,
                 ]
             );
         var (config, problems) = ConfigLoader.Load(source);
@@ -99,32 +102,38 @@ internal static class CheckCommand
             problems =
             [
                 .. problems,
-                .. await StartChecks.AddressesAsync(config),
-                .. StartChecks.Of(config, path),
-                .. VanishedClients.Check(config, path),
-                .. asks ? await AskAsync(config) : await HostConnections.CheckAsync(config, asks: false),
-                .. OfCluster(config),
+                .. await StartChecks.CheckAddressesAsync(config),
+                .. StartChecks.Run(config, path),
+                .. KeepAliveCheck.Check(config, path),
+                .. queriesDatabases
+                    ? await CheckDatabasesAsync(config)
+                    : await ConnectionLimitCheck.CheckAsync(config, queriesDatabases: false),
+                .. CheckCluster(config),
             ];
 
         // A fault that would not prevent a start is still an error here.
-        return (config, [.. problems.Select(problem => problem.Hardened)]);
+        return (config, [.. problems.Select(problem => problem.AsStrict)]);
     }
 
-    private static CheckReportSetting[] SettingsOf(DcpConfig config) =>
+    private static CheckReportSetting[] GetSettings(DcpConfig config) =>
         [
             .. from setting in SettingsTable.All
-            where config.Written.ContainsKey(setting.Name)
-            select new CheckReportSetting(setting.Name, setting.Format(config.Pooler), config.SourceOf(setting.Name)),
+            where config.SettingPositions.ContainsKey(setting.Name)
+            select new CheckReportSetting(
+                setting.Name,
+                setting.Format(config.Pooler),
+                config.DescribeSource(setting.Name)
+            ),
         ];
 
-    private static async Task<IEnumerable<ConfigProblem>> AskAsync(DcpConfig config)
+    private static async Task<IEnumerable<ConfigProblem>> CheckDatabasesAsync(DcpConfig config)
     {
         var logins = await LoginCheck.CheckAsync(config);
         var failed = logins.Where(p => p.Severity == ProblemSeverity.Error).Select(p => (p.File, p.Line)).ToHashSet();
         ConfigProblem[] others =
         [
-            .. await HostConnections.CheckAsync(config, asks: true),
-            .. await ForeignSecrets.CheckAsync(config),
+            .. await ConnectionLimitCheck.CheckAsync(config, queriesDatabases: true),
+            .. await ScramSecretCheck.CheckAsync(config),
             .. await RowSecurityCheck.CheckAsync(config),
         ];
 
@@ -135,7 +144,7 @@ internal static class CheckCommand
     }
 
     /// <summary>Checks [cluster], which dcp itself hardly needs, but the hosts' cluster does.</summary>
-    private static IEnumerable<ConfigProblem> OfCluster(DcpConfig config) =>
+    private static IEnumerable<ConfigProblem> CheckCluster(DcpConfig config) =>
         config.ClusterEntries.Count == 0
             ? []
             : ClusterConfigReader

@@ -29,7 +29,7 @@ internal static class DcpCommand
         };
         foreach (var tool in tools)
             root.Add(tool);
-        PrintVersion.AddTo(root, Product.Version);
+        VersionAction.AddTo(root, Product.Version);
         return root;
     }
 }

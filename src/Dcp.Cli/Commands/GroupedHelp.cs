@@ -8,10 +8,10 @@ namespace Dcp.Cli.Commands;
 /// <c>dcp --help</c>: lists the commands by purpose, each in a few words. The library prints the help of a single
 /// command.
 /// </summary>
-internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandLineAction
+internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCommandLineAction
 {
     private const int NameWidth = 11;
-    private const int LongestText = 85;
+    private const int MaxTextLength = 85;
 
     private static readonly (string Title, string[] Commands)[] s_groups =
     [
@@ -30,15 +30,15 @@ internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandL
     {
         foreach (var option in root.Options.OfType<HelpOption>())
         {
-            if (option.Action is { } usual)
-                option.Action = new GroupedHelp(usual);
+            if (option.Action is { } defaultHelp)
+                option.Action = new GroupedHelp(defaultHelp);
         }
     }
 
     public override int Invoke(ParseResult parseResult)
     {
         if (parseResult.CommandResult.Command is not RootCommand root)
-            return ((SynchronousCommandLineAction)usual).Invoke(parseResult);
+            return ((SynchronousCommandLineAction)defaultHelp).Invoke(parseResult);
         var output = parseResult.InvocationConfiguration.Output;
         output.WriteLine($"{root.Description}\n\nUsage: dcp COMMAND [options]");
         foreach (var (title, names) in s_groups)
@@ -46,29 +46,29 @@ internal sealed class GroupedHelp(CommandLineAction usual) : SynchronousCommandL
             output.WriteLine($"\n{title}:");
             foreach (var name in names)
                 output.WriteLine(
-                    $"  {name.PadRight(NameWidth)}{Brief(root.Subcommands.Single(sub => sub.Name == name))}"
+                    $"  {name.PadRight(NameWidth)}{Summarize(root.Subcommands.Single(sub => sub.Name == name))}"
                 );
         }
 
         output.WriteLine("\n'dcp COMMAND --help' lists options. To start, run dcp check FILE, then dcp serve FILE.");
         output.WriteLine("'dcp help TOPIC' shows a page of the manual, or explains a setting, column or message.");
         output.WriteLine("'dcp help manual' lists the pages.");
-        return ExitCode.Done;
+        return ExitCode.Success;
     }
 
     /// <summary>The first sentence, or its part before a colon or semicolon.</summary>
-    private static string Brief(Command command)
+    private static string Summarize(Command command)
     {
         var text = command.Description ?? "";
         var end = text.IndexOfAny([':', ';']);
         var sentence = text.IndexOf(". ", StringComparison.Ordinal);
         if (sentence >= 0 && (end < 0 || sentence < end))
             end = sentence;
-        var brief = (end < 0 ? text : text[..end]).TrimEnd('.');
+        var summary = (end < 0 ? text : text[..end]).TrimEnd('.');
         return
-            brief.Length <= LongestText
-            || brief.LastIndexOf(", ", LongestText, StringComparison.Ordinal) is not (> 0 and var comma)
-            ? brief
-            : brief[..comma];
+            summary.Length <= MaxTextLength
+            || summary.LastIndexOf(", ", MaxTextLength, StringComparison.Ordinal) is not (> 0 and var comma)
+            ? summary
+            : summary[..comma];
     }
 }

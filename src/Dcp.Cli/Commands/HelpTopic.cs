@@ -12,10 +12,10 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static class HelpTopic
 {
-    private const int Widest = 100;
+    private const int MaxWidth = 100;
 
     /// <summary>Exit code of a shell that does not find a program.</summary>
-    private const int NoProgram = 127;
+    private const int CommandNotFound = 127;
 
     /// <summary>Finds the text for a help command; empty for other commands.</summary>
     internal static IReadOnlyList<PageBlock> Find(RootCommand root, string[] args) =>
@@ -28,14 +28,14 @@ internal static class HelpTopic
     /// <summary>Prints the blocks. On a terminal, longer text is shown page by page.</summary>
     internal static async Task ShowAsync(IReadOnlyList<PageBlock> blocks)
     {
-        var (width, height) = Console.IsOutputRedirected ? (Widest, int.MaxValue) : TopTerminal.Size;
-        var text = PageText.Of(blocks, Math.Min(width, Widest), TopTerminal.HasColours);
-        if (text.AsSpan().Count('\n') < height || !await PageAsync(text))
+        var (width, height) = Console.IsOutputRedirected ? (MaxWidth, int.MaxValue) : TopTerminal.Size;
+        var text = PageFormatter.Format(blocks, Math.Min(width, MaxWidth), TopTerminal.HasColours);
+        if (text.AsSpan().Count('\n') < height || !await TryPageAsync(text))
             await Console.Out.WriteAsync(text);
     }
 
     /// <summary>Shows the text in a pager. False if this host has none.</summary>
-    private static async Task<bool> PageAsync(string text)
+    private static async Task<bool> TryPageAsync(string text)
     {
         ProcessStartInfo info = new("sh", ["-c", "exec ${PAGER:-less}"]) { RedirectStandardInput = true };
         info.Environment.TryAdd("LESS", "FRX");
@@ -53,7 +53,7 @@ internal static class HelpTopic
             }
 
             await pager.WaitForExitAsync();
-            return pager.ExitCode != NoProgram;
+            return pager.ExitCode != CommandNotFound;
         }
         catch (Win32Exception)
         {

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Dcp.Server.Config.Haproxy;
+using Dcp.Server.Config.HaproxyImport;
 
 namespace Dcp.Cli.Commands;
 
@@ -34,35 +34,35 @@ internal static class ImportCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(string[] files, FileInfo? to, TextWriter output, TextWriter error)
+    private static async Task<int> RunAsync(string[] files, FileInfo? outputFile, TextWriter output, TextWriter error)
     {
         var (text, problems) = files switch
         {
-            [var only] => HaproxyImport.Translate(only),
-            [var first, var second] when HaproxyImport.IsHaproxy(first) => MergedImport.Translate(second, first),
+            [var only] => HaproxyImporter.Translate(only),
+            [var first, var second] when HaproxyImporter.IsHaproxy(first) => MergedImport.Translate(second, first),
             _ => MergedImport.Translate(files[0], files[1]),
         };
         foreach (var problem in problems)
             await error.WriteLineAsync(problem.ToString());
         if (text is null)
             return ExitCode.BadInput;
-        if (to is null)
+        if (outputFile is null)
         {
             await output.WriteAsync(text);
-            return ExitCode.Done;
+            return ExitCode.Success;
         }
 
-        if (to.Exists)
+        if (outputFile.Exists)
         {
-            await error.WriteLineAsync($"dcp: {to.FullName} already exists and was not overwritten");
+            await error.WriteLineAsync($"dcp: {outputFile.FullName} already exists and was not overwritten");
             return ExitCode.BadInput;
         }
 
-        FileKeeper keeper = new();
-        keeper.Try(to.FullName, name => File.WriteAllText(name, text));
-        if (!keeper.HasFailed)
-            return ExitCode.Done;
-        await error.WriteLineAsync($"dcp: {string.Join("; ", keeper.Failures)}");
-        return ExitCode.OutsideFailed;
+        ResultFileWriter fileWriter = new();
+        fileWriter.TryWrite(outputFile.FullName, name => File.WriteAllText(name, text));
+        if (!fileWriter.HasFailed)
+            return ExitCode.Success;
+        await error.WriteLineAsync($"dcp: {string.Join("; ", fileWriter.Failures)}");
+        return ExitCode.ExternalFailure;
     }
 }

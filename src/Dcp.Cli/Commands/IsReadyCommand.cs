@@ -36,7 +36,7 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
         // Not a root command, whose -h asks for help.
         Command command = new(Name) { _host, _port, _user, _database, _quiet, _timeout };
         var parsed = command.Parse(words);
-        var keys = parsed.Errors.Count == 0 ? KeysOf(parsed) : null;
+        var keys = parsed.Errors.Count == 0 ? GetParameters(parsed) : null;
         if (keys is null || !ushort.TryParse(keys["port"], out var port) || port == 0)
         {
             await errors.WriteLineAsync($"usage: {Name} [-h HOST] [-p PORT] [-U USER] [-d DATABASE] [-t SECONDS] [-q]");
@@ -45,26 +45,26 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
 
         Target target = new(keys["host"], port);
         EndPoint endPoint = target.IsUnix
-            ? SimpleQuerySettings.SocketOf(target.SocketPath)
+            ? SimpleQuerySettings.CreateUnixEndPoint(target.SocketPath)
             : new DnsEndPoint(target.Host, port);
         var seconds = parsed.GetValue(_timeout);
-        var (answer, _) = await Ping.AskAsync(
+        var (result, _) = await Ping.ProbeAsync(
             new SimpleQuerySettings(endPoint, keys["user"], keys.GetValueOrDefault("dbname", keys["user"]), null, Name),
             seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds)
         );
-        var text = answer switch
+        var text = result switch
         {
-            Ping.Answer.Accepting => "accepting connections",
-            Ping.Answer.Rejecting => "rejecting connections",
+            Ping.Status.Accepting => "accepting connections",
+            Ping.Status.Rejecting => "rejecting connections",
             _ => "no response",
         };
         if (!parsed.GetValue(_quiet))
             await output.WriteLineAsync($"{target.Host}:{port} - {text}");
-        return (int)answer;
+        return (int)result;
     }
 
     /// <summary>The parameters by libpq's names; null if a connection string is invalid.</summary>
-    private Dictionary<string, string>? KeysOf(ParseResult parsed)
+    private Dictionary<string, string>? GetParameters(ParseResult parsed)
     {
         Dictionary<string, string> keys = new(StringComparer.Ordinal)
         {
@@ -74,7 +74,7 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
         };
         if (Choose(_database, "PGDATABASE") is not { } database)
             return keys;
-        if (PairsOf(database) is not { } pairs)
+        if (ParsePairs(database) is not { } pairs)
             return null;
         foreach (var (key, value) in pairs)
             keys[key] = value;
@@ -84,13 +84,13 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
             new[] { parsed.GetValue(option), variables[variable] }.FirstOrDefault(text => !string.IsNullOrEmpty(text));
     }
 
-    private static IEnumerable<KeyValuePair<string, string>>? PairsOf(string database)
+    private static IEnumerable<KeyValuePair<string, string>>? ParsePairs(string database)
     {
         if (database.Contains("://", StringComparison.Ordinal))
             return DatabaseUrl.Parse(new Variable(database, default), new ProblemList())?.Keys;
         if (!database.Contains('='))
             return [new("dbname", database)];
-        var pairs = PairReader.Read(database, out var wrong);
-        return wrong is null ? pairs : null;
+        var pairs = PairReader.Read(database, out var error);
+        return error is null ? pairs : null;
     }
 }

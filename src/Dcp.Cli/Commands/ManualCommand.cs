@@ -21,7 +21,7 @@ internal static class ManualCommand
                     ? ProgramPage.Write((RootCommand)parsed.RootCommandResult.Command)
                     : ConfigurationPage.Write();
             parsed.InvocationConfiguration.Output.Write(text);
-            return ExitCode.Done;
+            return ExitCode.Success;
         });
         return command;
     }

@@ -35,7 +35,7 @@ internal static class OcfCommand
                         TimeProvider.System
                     );
                 AgentScripts.Write(parsed.GetRequiredValue(action));
-                return Task.FromResult(ExitCode.Done);
+                return Task.FromResult(ExitCode.Success);
             }
         );
         return command;

@@ -16,7 +16,7 @@ internal static class PgBouncerCommand
     /// The arguments are PgBouncer's. dcp's verbs work with every name: dcp starts itself with them, and <c>check</c>
     /// and <c>top</c> are also useful after PgBouncer was replaced.
     /// </summary>
-    internal static bool IsFor(string[] arguments) => OwnName.IsPgBouncer && !BeginsWithVerb(arguments);
+    internal static bool Accepts(string[] arguments) => ProgramName.IsPgBouncer && !BeginsWithVerb(arguments);
 
     /// <summary>
     /// The arguments begin with a verb. A single argument that is an existing file is a configuration, even if it has a
@@ -25,17 +25,17 @@ internal static class PgBouncerCommand
     internal static bool BeginsWithVerb(string[] arguments) =>
         arguments is [var first, .. var rest]
         && first.All(char.IsAsciiLetterLower)
-        && DcpCommand.Create(ToolsProgram.Placeholders()).Subcommands.Any(verb => verb.Name == first)
+        && DcpCommand.Create(ToolsProgram.CreatePlaceholders()).Subcommands.Any(verb => verb.Name == first)
         && (!File.Exists(first) || rest.Any(word => !word.StartsWith('-')));
 
     /// <summary>PgBouncer has one exit code for all errors.</summary>
-    internal static int ExitCodeOf(int code) => code == ExitCode.Done ? code : 1;
+    internal static int MapExitCode(int code) => code == ExitCode.Success ? code : 1;
 
     /// <summary>
     /// The arguments after the word <c>pgbouncer</c> in a container's command, which the image passes to dcp; null if
     /// they do not begin with it.
     /// </summary>
-    internal static string[]? AfterName(string[] arguments, EnvironmentVariables variables) =>
+    internal static string[]? GetArgumentsAfterName(string[] arguments, EnvironmentVariables variables) =>
         variables.IsInContainer && arguments is [var first, .. var rest] && Path.GetFileName(first) == Name
             ? rest
             : null;
@@ -64,7 +64,7 @@ internal static class PgBouncerCommand
             user,
         };
 
-        PrintVersion.AddTo(root, PeerVersion.Before(Product.Version), "-V");
+        VersionAction.AddTo(root, PgBouncerVersion.Format(Product.Version), "-V");
         root.SetAction(
             (parsed, _) =>
                 ServeCommand.RunAsync(

@@ -12,7 +12,7 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static class ReadyCommand
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
     internal static Command Create(EnvironmentVariables variables)
     {
@@ -22,16 +22,20 @@ internal static class ReadyCommand
         );
         SourceArgument source = new("FILE", variables);
         source.AddTo(command);
-        return command.Runs(
+        return command.WithAction(
             async (parsed, _) =>
             {
-                var settings = ConsoleOptions.AddressOf(source.Read(parsed), HealthProbe.Name);
-                var (answer, reason) = await Ping.AskAsync(settings, s_limit);
+                var settings = ConsoleOptions.GetAddress(source.Read(parsed), HealthProbe.ApplicationName);
+                var (result, reason) = await Ping.ProbeAsync(settings, s_timeout);
                 var console = parsed.InvocationConfiguration;
-                if (answer != Ping.Answer.Accepting)
-                    return await Verb.ComplainAsync(console.Error, $"{settings.Shown}: {reason}", ExitCode.BadInput);
+                if (result != Ping.Status.Accepting)
+                    return await Verb.ReportErrorAsync(
+                        console.Error,
+                        $"{settings.DisplayName}: {reason}",
+                        ExitCode.BadInput
+                    );
                 await console.Output.WriteLineAsync("ready");
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }

@@ -33,6 +33,6 @@ internal static class SecretCommand
             "dcp: dcp can log in to a database with this secret only if the database stores the same one. Set it there "
                 + "with ALTER ROLE name PASSWORD 'SCRAM-SHA-256$...', or copy rolpassword from pg_authid instead."
         );
-        return ExitCode.Done;
+        return ExitCode.Success;
     }
 }

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net.Sockets;
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Net;
 using Dcp.Server.Admin;
 using Dcp.Server.Config;
@@ -36,7 +36,7 @@ internal static class ServeCommand
         Description = "Run as this operating system user. Overrides the user setting.",
     };
 
-    private static readonly Option<bool> s_supervised = new(SuperviseCommand.Supervised)
+    private static readonly Option<bool> s_supervised = new(SuperviseCommand.SupervisedOption)
     {
         Description = "Exit when the supervisor exits.",
         Hidden = true,
@@ -82,11 +82,11 @@ internal static class ServeCommand
     {
         source = source with { File = source.File is { } file ? Path.GetFullPath(file) : null };
         var (config, problems) = ConfigLoader.Load(source);
-        var startsDaemon = daemon && !Daemon.IsOne;
+        var startsDaemon = daemon && !Daemon.IsDaemon;
 
         // The process that starts a daemon has shown the problems already.
-        if (!Daemon.IsOne || config is null)
-            await ShowAsync(problems, logsFaults: config is not null && !startsDaemon);
+        if (!Daemon.IsDaemon || config is null)
+            await PrintProblemsAsync(problems, logsFaults: config is not null && !startsDaemon);
         if (config is null)
             return ExitCode.BadInput;
 
@@ -94,62 +94,62 @@ internal static class ServeCommand
         if (startsDaemon)
             return await StartDaemonAsync(settings, source, verbose, takeOver, user);
 
-        if (Daemon.IsOne)
+        if (Daemon.IsDaemon)
             Daemon.Detach();
-        var descriptors = FileLimit.Raise();
+        var fileLimit = FileLimit.Raise();
         try
         {
             if ((user ?? settings.User) is { Length: > 0 } account)
-                SystemAccount.Become(account);
-            await using var arrival = takeOver ? await ArriveAsync(settings) : null;
-            arrival?.Listeners.ForEach(listener => InheritedSockets.TakeOver(arrival, listener));
+                SystemAccount.SwitchTo(account);
+            await using var takeover = takeOver ? await BeginTakeoverAsync(settings) : null;
+            takeover?.Listeners.ForEach(listener => InheritedSockets.TakeOver(takeover, listener));
             using var pidFile = PidFile.Write(
                 settings.PidFile,
-                arrival is null ? null : arrival.ProcessId ?? PidFile.Owner(settings.PidFile)
+                takeover is null ? null : takeover.ProcessId ?? PidFile.ReadPid(settings.PidFile)
             );
             using var logger = OpenLog(settings, quiet, verbose);
             await using var pooler = Pooler.Create(
                 config,
                 logger,
                 source,
-                OffNodes.FindAsync,
-                PacemakerManager.Of(config)
+                FencedNodes.FindAsync,
+                PacemakerManager.From(config)
             );
             using Signals signals = new(pooler);
-            pooler.Log.Note(DescriptorUse.Line(config, descriptors));
+            pooler.Log.Note(DescriptorEstimate.Describe(config, fileLimit));
             pooler.Report(problems.Where(problem => problem.Severity == ProblemSeverity.Fault));
             ReportIgnoredVariables(pooler, source);
-            pooler.SharesSockets = arrival is not null;
+            pooler.SharesSockets = takeover is not null;
             await pooler.StartAsync();
             await pooler.StartWebAsync();
             pooler.ReportStarted();
             signals.Begin();
             if (supervised)
-                _ = pooler.Log.WatchAsync(EndWithSupervisorAsync(pooler), "supervisor");
-            if (takeOver && arrival is null)
+                _ = pooler.Log.WatchAsync(ExitWithSupervisorAsync(pooler), "supervisor");
+            if (takeOver && takeover is null)
                 pooler.Log.Note("no running process to take over from, starting normally");
             pooler.SharesSockets = false;
-            arrival?.Begin(pooler.Host, pooler.BeginAccepting, pidFile.Renew);
-            if (arrival is null)
-                ServiceManager.Ready();
+            takeover?.Begin(pooler.Host, pooler.BeginAccepting, pidFile.Rewrite);
+            if (takeover is null)
+                ServiceManager.NotifyReady();
             else
-                ServiceManager.ReadyInstead();
-            if (Daemon.IsOne)
+                ServiceManager.NotifyReadyAfterTakeover();
+            if (Daemon.IsDaemon)
                 Daemon.ReportReady(logger);
-            if (arrival is null)
+            if (takeover is null)
                 PrintNextSteps(pooler, config);
             await pooler.Ended;
-            return ExitCode.Done;
+            return ExitCode.Success;
         }
         catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException)
         {
             await Console.Error.WriteLineAsync($"dcp: {exception.Message}");
-            return ExitCode.OutsideFailed;
+            return ExitCode.ExternalFailure;
         }
     }
 
     /// <param name="logsFaults">Faults that do not prevent a start go to the log, which is not open yet.</param>
-    private static async Task ShowAsync(IReadOnlyList<ConfigProblem> problems, bool logsFaults)
+    private static async Task PrintProblemsAsync(IReadOnlyList<ConfigProblem> problems, bool logsFaults)
     {
         foreach (var problem in problems)
         {
@@ -162,7 +162,7 @@ internal static class ServeCommand
     {
         if (
             source.Variables is null
-            && OwnVariables.SettingsIn(EnvironmentVariables.OfProcess()).ToArray() is [_, ..] names
+            && DcpVariables.FindSettingVariables(EnvironmentVariables.FromProcess()).ToArray() is [_, ..] names
         )
             pooler.Log.Note(
                 $"ignoring {string.Join(", ", names)}: variables override a configuration file only "
@@ -173,19 +173,19 @@ internal static class ServeCommand
     /// <summary>Prints the last lines of a start, with the next steps for a new user.</summary>
     private static void PrintNextSteps(Pooler pooler, DcpConfig config)
     {
-        if (StartChecks.SocketOnly(config) is not null)
+        if (StartChecks.FindSocketOnlyPosition(config) is not null)
             pooler.Log.Warn(StartChecks.SocketOnlyText);
-        if (HowToConnect.Command(config, [.. pooler.EndPoints]) is { } command)
+        if (ConnectHint.FormatCommand(config, [.. pooler.EndPoints]) is { } command)
             pooler.Log.Note($"ready: {command}");
     }
 
-    private static Task<IArrival?> ArriveAsync(PoolerSettings settings) =>
-        ManagedPooler.Is(settings)
+    private static Task<ITakeoverReceiver?> BeginTakeoverAsync(PoolerSettings settings) =>
+        ManagedPooler.IsManaged(settings)
             ? throw new IOException(
                 "Pacemaker manages this dcp and would treat an online restart as a crash; use 'dcp cluster restart', "
                     + "which drains this host first"
             )
-            : Arrival.AskAsync(settings);
+            : TakeoverReceiver.RequestAsync(settings);
 
     private static LineLoggerProvider OpenLog(PoolerSettings settings, bool quiet, bool verbose) =>
         new(TimeProvider.System, !quiet, settings.LogFile is { Length: > 0 } log ? log : null, settings.LogFormat)
@@ -212,7 +212,7 @@ internal static class ServeCommand
 
         if (settings is { LogFile.Length: 0, Syslog: false })
             await Console.Error.WriteLineAsync("dcp: neither logfile nor syslog is set, so log messages will be lost");
-        List<string> command = [.. OwnCommand.SameName, "serve", "--quiet"];
+        List<string> command = [.. SelfCommand.ArgumentsAsInvoked, "serve", "--quiet"];
         if (source.File is not null)
             command.Insert(command.Count - 1, source.File);
         if (verbose)
@@ -225,13 +225,13 @@ internal static class ServeCommand
     }
 
     /// <summary>Ends dcp with its supervisor, which holds the other end of the standard input while it runs.</summary>
-    private static async Task EndWithSupervisorAsync(Pooler pooler)
+    private static async Task ExitWithSupervisorAsync(Pooler pooler)
     {
         try
         {
             await using var input = Console.OpenStandardInput();
-            var nothing = new byte[1];
-            while (await input.ReadAsync(nothing) > 0) { }
+            var buffer = new byte[1];
+            while (await input.ReadAsync(buffer) > 0) { }
         }
         finally
         {

@@ -9,7 +9,7 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
     private readonly Argument<string?> _file = new(name)
     {
         Description =
-            $"A file in pgbouncer.ini format, or a database URL ({DatabaseUrl.Form}). If omitted, dcp reads "
+            $"A file in pgbouncer.ini format, or a database URL ({DatabaseUrl.ExpectedFormat}). If omitted, dcp reads "
             + "DATABASE_URL. See 'dcp help environment'.",
         Arity = ArgumentArity.ZeroOrOne,
     };

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Net.Sockets;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
 
@@ -15,7 +15,7 @@ internal static class SuperviseCommand
     internal const string Name = "supervise";
 
     /// <summary>Tells <c>dcp serve</c> that a supervisor has started it.</summary>
-    internal const string Supervised = "--supervised";
+    internal const string SupervisedOption = "--supervised";
 
     private static readonly Argument<FileInfo> s_file = new("file")
     {
@@ -47,11 +47,11 @@ internal static class SuperviseCommand
                 config.Pooler.LogFile is { Length: > 0 } log ? log : null,
                 config.Pooler.LogFormat,
                 // Signals and commands that rotate the log reach dcp, not this process.
-                keepsFile: false
+                keepsFileOpen: false
             );
             return await new Supervisor(
                 config,
-                [.. OwnCommand.SameName, "serve", file.FullName, Supervised],
+                [.. SelfCommand.ArgumentsAsInvoked, "serve", file.FullName, SupervisedOption],
                 logger,
                 TimeProvider.System
             ).RunAsync();
@@ -59,7 +59,7 @@ internal static class SuperviseCommand
         catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException)
         {
             await Console.Error.WriteLineAsync($"dcp: {exception.Message}");
-            return ExitCode.OutsideFailed;
+            return ExitCode.ExternalFailure;
         }
     }
 }

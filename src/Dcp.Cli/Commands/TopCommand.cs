@@ -36,7 +36,7 @@ internal static class TopCommand
             interval,
             once,
         };
-        return command.Runs(
+        return command.WithAction(
             async (parsed, interruption) =>
             {
                 var output = parsed.InvocationConfiguration.Output;
@@ -52,19 +52,22 @@ internal static class TopCommand
                 {
                     await (
                         isOnce
-                            ? program.OnceAsync(output, interruption.Token)
+                            ? program.RunOnceAsync(output, interruption.Token)
                             : program.RunAsync(output, interruption.Token)
                     );
                 }
                 catch (IOException e)
                 {
-                    throw new OutsideFailedException($"lost the connection to {settings.Shown}: {e.Message}", e);
+                    throw new ExternalFailureException(
+                        $"lost the connection to {settings.DisplayName}: {e.Message}",
+                        e
+                    );
                 }
 
-                return ExitCode.Done;
+                return ExitCode.Success;
             },
-            wrongInput: ExitCode.BadUsage,
-            interrupted: null
+            badInputCode: ExitCode.BadUsage,
+            interruptedMessage: null
         );
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Hosting;
 
 namespace Dcp.Cli.Commands;
@@ -16,14 +16,14 @@ internal static partial class UsageErrors
     /// <summary>
     /// The command line asks for nothing yet (<c>dcp</c>, <c>dcp workload</c>), so the answer is the help.
     /// </summary>
-    internal static bool AskForHelp(ParseResult parsed) =>
+    internal static bool ShouldShowHelp(ParseResult parsed) =>
         parsed.UnmatchedTokens.Count == 0 && parsed.Errors.All(error => error.Message == NoCommand);
 
     /// <summary>
     /// A word in the place of a file that looks like an option; null if there is none. A file with such a name has to
     /// follow <c>--</c>.
     /// </summary>
-    internal static string? MistypedOption(ParseResult parsed) =>
+    internal static string? FindMistypedOption(ParseResult parsed) =>
         parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash)
             ? null
             : parsed
@@ -37,10 +37,10 @@ internal static partial class UsageErrors
     {
         var command = parsed.CommandResult.Command;
         var unmatched = parsed.UnmatchedTokens is [var word, ..] ? word : null;
-        var lines = (MistypedOption(parsed) ?? unmatched) is { } first
+        var lines = (FindMistypedOption(parsed) ?? unmatched) is { } first
             ? [$"unrecognized argument '{first}'{Suggest(command, first)}"]
-            : parsed.Errors.Select(error => Plain(error.Message)).Distinct();
-        return $"{string.Concat(lines.Select(line => $"dcp: {line}\n"))}See '{NameOf(parsed)} --help'.\n";
+            : parsed.Errors.Select(error => Simplify(error.Message)).Distinct();
+        return $"{string.Concat(lines.Select(line => $"dcp: {line}\n"))}See '{GetCommandName(parsed)} --help'.\n";
     }
 
     private static string Suggest(Command command, string word)
@@ -50,26 +50,29 @@ internal static partial class UsageErrors
                 .Options.SelectMany(option => option.Aliases.Prepend(option.Name))
                 .Where(name => name.StartsWith("--", StringComparison.Ordinal))
             : command.Subcommands.Where(sub => !sub.Hidden).Select(sub => sub.Name);
-        return Closest.Suggestion(word, names);
+        return NameSuggester.FormatSuggestion(word, names);
     }
 
-    private static string NameOf(ParseResult parsed)
+    private static string GetCommandName(ParseResult parsed)
     {
         List<string> names = [];
-        var at = parsed.CommandResult;
-        for (; at.Parent is CommandResult parent; at = parent)
-            names.Insert(0, at.Command.Name);
-        return string.Join(' ', names.Prepend(OwnName.IsPgBouncer ? PgBouncerCommand.Name : "dcp"));
+        var current = parsed.CommandResult;
+        for (; current.Parent is CommandResult parent; current = parent)
+            names.Insert(0, current.Command.Name);
+        return string.Join(' ', names.Prepend(ProgramName.IsPgBouncer ? PgBouncerCommand.Name : "dcp"));
     }
 
     // Replaces .NET's names of types in the parser's messages, which mean nothing to users.
-    private static string Plain(string message)
+    private static string Simplify(string message)
     {
-        var choice = NotOneOf().Match(message);
+        var choice = InvalidChoicePattern().Match(message);
         if (choice.Success)
             return $"invalid value '{choice.Groups["word"].Value}'; expected one of: "
-                + string.Join(", ", Word().Matches(choice.Groups["words"].Value).Select(word => word.Groups[1].Value));
-        var match = NotOfItsType().Match(message);
+                + string.Join(
+                    ", ",
+                    WordPattern().Matches(choice.Groups["words"].Value).Select(word => word.Groups[1].Value)
+                );
+        var match = InvalidTypePattern().Match(message);
         if (!match.Success)
             return message.TrimEnd('.');
         var kind =
@@ -80,13 +83,13 @@ internal static partial class UsageErrors
     }
 
     [GeneratedRegex("^Argument '(?<word>.*)' not recognized\\. Must be one of:(?<words>.*)$", RegexOptions.Singleline)]
-    private static partial Regex NotOneOf();
+    private static partial Regex InvalidChoicePattern();
 
     [GeneratedRegex("'([^']*)'")]
-    private static partial Regex Word();
+    private static partial Regex WordPattern();
 
     [GeneratedRegex(
         "^Cannot parse argument '(?<word>.*)' for (option|command) '(?<option>[^']+)' as expected type '(?<type>.*)'\\.$"
     )]
-    private static partial Regex NotOfItsType();
+    private static partial Regex InvalidTypePattern();
 }

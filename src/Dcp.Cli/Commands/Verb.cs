@@ -12,13 +12,13 @@ namespace Dcp.Cli.Commands;
 /// error.</summary>
 internal static class Verb
 {
-    /// <param name="wrongInput">The exit code if the words of the command line are of the wrong kind.</param>
-    /// <param name="interrupted">Said after an interruption; null for nothing.</param>
-    internal static Command Runs(
+    /// <param name="badInputCode">The exit code if the words of the command line are of the wrong kind.</param>
+    /// <param name="interruptedMessage">Said after an interruption; null for nothing.</param>
+    internal static Command WithAction(
         this Command command,
-        Func<ParseResult, Interruption, Task<int>> act,
-        int wrongInput = ExitCode.BadInput,
-        string? interrupted = "interrupted"
+        Func<ParseResult, Interruption, Task<int>> action,
+        int badInputCode = ExitCode.BadInput,
+        string? interruptedMessage = "interrupted"
     )
     {
         command.SetAction(
@@ -28,38 +28,38 @@ internal static class Verb
                 using Interruption interruption = new();
                 try
                 {
-                    return await act(parsed, interruption);
+                    return await action(parsed, interruption);
                 }
-                catch (OperationCanceledException) when (interruption.Happened)
+                catch (OperationCanceledException) when (interruption.IsInterrupted)
                 {
-                    return interrupted is null
+                    return interruptedMessage is null
                         ? interruption.ExitCode
-                        : await ComplainAsync(error, interrupted, interruption.ExitCode);
+                        : await ReportErrorAsync(error, interruptedMessage, interruption.ExitCode);
                 }
-                catch (Exception e) when (CodeOf(e, wrongInput) is { } code)
+                catch (Exception e) when (GetExitCode(e, badInputCode) is { } code)
                 {
                     var detail = (e as ServerErrorException)?.Detail is { } more ? $"\n{more}" : "";
-                    return await ComplainAsync(error, e.Message + detail, code);
+                    return await ReportErrorAsync(error, e.Message + detail, code);
                 }
             }
         );
         return command;
     }
 
-    internal static async Task<int> ComplainAsync(TextWriter error, string message, int code)
+    internal static async Task<int> ReportErrorAsync(TextWriter error, string message, int code)
     {
-        await error.WriteLineAsync($"dcp: {AnswerText.Printable(message, keepLines: true)}");
+        await error.WriteLineAsync($"dcp: {ResultFormatter.Sanitize(message, keepLines: true)}");
         return code;
     }
 
     /// <summary>Null for an error of this program.</summary>
-    private static int? CodeOf(Exception error, int wrongInput) =>
+    private static int? GetExitCode(Exception error, int badInputCode) =>
         error switch
         {
-            BadInputException => wrongInput,
+            BadInputException => badInputCode,
             ClusterInputException or InvalidDataException or ServerErrorException => ExitCode.BadInput,
-            OutsideFailedException or ClusterException or UnauthorizedAccessException => ExitCode.OutsideFailed,
-            DbException or SocketException or IOException or TimeoutException => ExitCode.OutsideFailed,
+            ExternalFailureException or ClusterException or UnauthorizedAccessException => ExitCode.ExternalFailure,
+            DbException or SocketException or IOException or TimeoutException => ExitCode.ExternalFailure,
             _ => null,
         };
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Cli.Manual;
 
@@ -9,7 +9,7 @@ internal static class ConfigurationPage
 
     internal static string Write()
     {
-        ManualText page = new(Name, 5, "configuration file for dcp");
+        ManPageWriter page = new(Name, 5, "configuration file for dcp");
         page.Section("DESCRIPTION");
         page.Paragraph(
             "The file has the format of PgBouncer's `pgbouncer.ini`, and dcp also accepts an existing one. "
@@ -35,22 +35,27 @@ internal static class ConfigurationPage
         foreach (var setting in SettingsTable.All)
             page.Entry(
                 setting.Name,
-                Text(setting.Allowed, setting.Meaning, setting.NoEffect)
+                Describe(setting.Allowed, setting.Description, setting.NoEffectReason)
                     + (setting.Default is { Length: > 0 } value ? $" Default: {value}." : "")
-                    + (setting.Changeable ? "" : " Changing it requires a restart.")
+                    + (setting.IsChangeable ? "" : " Changing it requires a restart.")
             );
-        Keys(
+        WriteKeys(
             page,
             "[databases]",
             "Each entry has the form NAME = KEY=VALUE ... The name * matches any database that is not listed.",
             DatabaseKeys.All
         );
-        Keys(page, "[users]", "Each entry has the form NAME = KEY=VALUE ...", UserKeys.All);
-        Keys(page, "[peers]", "Each entry has the form NUMBER = KEY=VALUE ...", PeerKeys.All);
-        Keys(page, "[frontend NAME]", "A listener that forwards TCP connections without pooling.", FrontendKeys.All);
-        Keys(page, "server NAME, in [frontend NAME]", "A host that the frontend forwards to.", TargetKeys.All);
-        Keys(page, "[web]", "The web dashboard, for monitoring and administration.", WebKeys.All);
-        Keys(page, "[metrics]", "Metrics export over OTLP.", MetricsKeys.All);
+        WriteKeys(page, "[users]", "Each entry has the form NAME = KEY=VALUE ...", UserKeys.All);
+        WriteKeys(page, "[peers]", "Each entry has the form NUMBER = KEY=VALUE ...", PeerKeys.All);
+        WriteKeys(
+            page,
+            "[frontend NAME]",
+            "A listener that forwards TCP connections without pooling.",
+            FrontendKeys.All
+        );
+        WriteKeys(page, "server NAME, in [frontend NAME]", "A host that the frontend forwards to.", TargetKeys.All);
+        WriteKeys(page, "[web]", "The web dashboard, for monitoring and administration.", WebKeys.All);
+        WriteKeys(page, "[metrics]", "Metrics export over OTLP.", MetricsKeys.All);
         page.Section("SEE ALSO");
         page.Paragraph(
             "`dcp`(1). `dcp help` PAGE shows the page docs/PAGE.md. The pages are also in /usr/share/doc/dcp/docs."
@@ -58,15 +63,20 @@ internal static class ConfigurationPage
         return page.ToString();
     }
 
-    private static void Keys<TModel>(ManualText page, string section, string about, IEnumerable<Key<TModel>> keys)
+    private static void WriteKeys<TModel>(
+        ManPageWriter page,
+        string section,
+        string introduction,
+        IEnumerable<Key<TModel>> keys
+    )
         where TModel : class
     {
         page.Section(section);
-        page.Paragraph(about);
+        page.Paragraph(introduction);
         foreach (var key in keys)
-            page.Entry(key.Name, Text(key.Allowed, key.Meaning, key.NoEffect));
+            page.Entry(key.Name, Describe(key.Allowed, key.Description, key.NoEffectReason));
     }
 
-    private static string Text(string allowed, string meaning, string? noEffect) =>
-        $"{meaning} Value: {allowed}.{(noEffect is null ? "" : $" Accepted but has no effect: {noEffect}.")}";
+    private static string Describe(string allowed, string description, string? noEffectReason) =>
+        $"{description} Value: {allowed}.{(noEffectReason is null ? "" : $" Accepted but has no effect: {noEffectReason}.")}";
 }

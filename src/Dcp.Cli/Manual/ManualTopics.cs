@@ -11,10 +11,10 @@ internal static partial class ManualTopics
     private const string Folder = "docs/";
     private const string Extension = ".md";
     private const string Index = "README";
-    private const int MostBlocks = 12;
+    private const int MaxBlocks = 12;
 
     /// <summary>Pages with tables that explain things by their names; their texts come first.</summary>
-    private static readonly string[] s_reference = ["settings", "show", "messages", "monitoring", "limits"];
+    private static readonly string[] s_referencePages = ["settings", "show", "messages", "monitoring", "limits"];
 
     /// <summary>Other names of pages: those that they had in a release, and two for the index.</summary>
     private static readonly Dictionary<string, string> s_aliases = new()
@@ -35,46 +35,51 @@ internal static partial class ManualTopics
             .Assembly.GetManifestResourceNames()
             .Where(name => name.StartsWith(Folder, StringComparison.Ordinal))
             .Select(name => name[Folder.Length..^Extension.Length])
-            .OrderBy(page => Array.IndexOf(s_reference, page) is >= 0 and var at ? at : s_reference.Length)
+            .OrderBy(page => Array.IndexOf(s_referencePages, page) is >= 0 and var at ? at : s_referencePages.Length)
             .ThenBy(page => page, StringComparer.Ordinal),
     ];
 
     /// <summary>The manual's text about a topic, or a notice that there is none.</summary>
     internal static IReadOnlyList<PageBlock> Find(string topic)
     {
-        var name = NameOf(topic);
+        var name = ToPageName(topic);
         name = s_aliases.GetValueOrDefault(name, name);
         if (Pages.Contains(name))
             return Read(name);
         var pages = Pages.Select(page => (Name: page, Blocks: Read(page))).ToList();
         if (
-            pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && NameOf(title.Text) == name).Blocks is
+            pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && ToPageName(title.Text) == name).Blocks is
             { } titled
         )
             return titled;
-        PageBlock[] rows = [.. pages.SelectMany(page => Choose(page.Name, page.Blocks, row => IsNamed(row[0], topic)))];
+        PageBlock[] rows =
+        [
+            .. pages.SelectMany(page => FindBlocks(page.Name, page.Blocks, row => MatchesName(row[0], topic))),
+        ];
         if (rows.Length > 0)
             return rows;
         PageBlock[] texts =
         [
             .. pages
-                .SelectMany(page => Choose(page.Name, page.Blocks, row => row.Any(cell => Has(cell, topic)), topic))
-                .Take(MostBlocks),
+                .SelectMany(page =>
+                    FindBlocks(page.Name, page.Blocks, row => row.Any(cell => ContainsTopic(cell, topic)), topic)
+                )
+                .Take(MaxBlocks),
         ];
         return texts.Length > 0
             ? texts
             : [new PageBlock.Missing($"No manual entry for {topic}. `dcp help manual` lists all pages.")];
     }
 
-    private static string NameOf(string topic) => topic.Replace(' ', '-').Replace('/', '-').ToLowerInvariant();
+    private static string ToPageName(string topic) => topic.Replace(' ', '-').Replace('/', '-').ToLowerInvariant();
 
     /// <summary>
     /// Finds matching rows of tables, and paragraphs that contain a text, each under the name of its page.
     /// </summary>
-    private static IEnumerable<PageBlock> Choose(
+    private static IEnumerable<PageBlock> FindBlocks(
         string page,
         IReadOnlyList<PageBlock> blocks,
-        Func<IReadOnlyList<string>, bool> isWanted,
+        Func<IReadOnlyList<string>, bool> matchesRow,
         string? text = null
     )
     {
@@ -85,11 +90,11 @@ internal static partial class ManualTopics
                 section = heading.Text;
             PageBlock? found = block switch
             {
-                PageBlock.Table table when table.Rows.Any(isWanted) => table with
+                PageBlock.Table table when table.Rows.Any(matchesRow) => table with
                 {
-                    Rows = [.. table.Rows.Where(isWanted)],
+                    Rows = [.. table.Rows.Where(matchesRow)],
                 },
-                PageBlock.Paragraph paragraph when text is not null && Has(paragraph.Text, text) => paragraph,
+                PageBlock.Paragraph paragraph when text is not null && ContainsTopic(paragraph.Text, text) => paragraph,
                 _ => null,
             };
             if (found is null)
@@ -100,22 +105,22 @@ internal static partial class ManualTopics
     }
 
     /// <summary>The cell contains the name; an ellipsis matches any text.</summary>
-    private static bool IsNamed(string cell, string topic) =>
-        Typed()
+    private static bool MatchesName(string cell, string topic) =>
+        CodePattern()
             .Matches(cell)
             .Select(match => Regex.Escape(match.Groups[1].Value).Replace("…", ".+", StringComparison.Ordinal))
             .Any(pattern => Regex.IsMatch(topic, $"^{pattern}$", RegexOptions.IgnoreCase));
 
-    private static bool Has(string text, string topic) =>
+    private static bool ContainsTopic(string text, string topic) =>
         text.Replace("`", "", StringComparison.Ordinal).Contains(topic, StringComparison.OrdinalIgnoreCase);
 
     private static List<PageBlock> Read(string page)
     {
         using var stream = typeof(ManualTopics).Assembly.GetManifestResourceStream($"{Folder}{page}{Extension}")!;
         using StreamReader reader = new(stream);
-        return PageReader.Read(reader.ReadToEnd());
+        return MarkdownReader.Read(reader.ReadToEnd());
     }
 
     [GeneratedRegex("`([^`]+)`")]
-    private static partial Regex Typed();
+    private static partial Regex CodePattern();
 }

@@ -10,7 +10,7 @@ internal static class ProgramPage
 
     internal static string Write(RootCommand root)
     {
-        ManualText page = new(Name, 1, "distributed connection pooler for PostgreSQL and CockroachDB");
+        ManPageWriter page = new(Name, 1, "distributed connection pooler for PostgreSQL and CockroachDB");
         page.Section("SYNOPSIS");
         page.Paragraph("`dcp serve` FILE");
         page.Paragraph("`dcp check` FILE");
@@ -36,10 +36,10 @@ internal static class ProgramPage
         return page.ToString();
     }
 
-    private static void Describe(ManualText page, Command command, string before)
+    private static void Describe(ManPageWriter page, Command command, string prefix)
     {
-        var name = $"{before} {command.Name}";
-        var own = command.Subcommands.Where(sub => !sub.Hidden).ToArray();
+        var name = $"{prefix} {command.Name}";
+        var subcommands = command.Subcommands.Where(sub => !sub.Hidden).ToArray();
         page.Heading(
             string.Join(
                 ' ',
@@ -53,12 +53,12 @@ internal static class ProgramPage
         foreach (var argument in command.Arguments.Where(argument => !argument.Hidden))
             page.Entry(argument.Name.ToUpperInvariant(), argument.Description ?? "");
         foreach (var option in command.Options.Where(option => !option.Hidden && option is not HelpOption))
-            page.Entry(Term(option), option.Description ?? "");
-        foreach (var sub in own)
+            page.Entry(FormatOption(option), option.Description ?? "");
+        foreach (var sub in subcommands)
             Describe(page, sub, name);
     }
 
-    private static string Term(Option option)
+    private static string FormatOption(Option option)
     {
         var names = string.Join(", ", option.Aliases.Order(StringComparer.Ordinal).Append(option.Name));
         return option.Arity.MaximumNumberOfValues == 0 || option.ValueType == typeof(bool)

@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Dcp.Cli.Top;
 
-/// <summary>The durations of one kind in a pool between two readings of SHOW HISTOGRAMS. Immutable.</summary>
+/// <summary>The durations of one kind in a pool between two samples of SHOW HISTOGRAMS. Immutable.</summary>
 internal sealed class TopLatencies
 {
-    private readonly List<(double Bound, double Count)> _buckets;
+    private readonly List<(double ParseBound, double Count)> _buckets;
 
     private TopLatencies(List<(double, double)> buckets) => _buckets = buckets;
 
@@ -14,12 +14,12 @@ internal sealed class TopLatencies
     /// <summary>By database, user and kind.</summary>
     /// <param name="before">Null for the time since the start.</param>
     internal static IReadOnlyDictionary<(string, string, string), TopLatencies> Between(
-        TopReading? before,
-        TopReading now
+        TopSample? before,
+        TopSample now
     )
     {
-        var old = Counts(before);
-        return Counts(now)
+        var old = ReadCounts(before);
+        return ReadCounts(now)
             .GroupBy(entry => entry.Key.Kind)
             .ToDictionary(
                 entries => entries.Key,
@@ -27,24 +27,26 @@ internal sealed class TopLatencies
                     .. from entry in entries
                     let count = entry.Value - old.GetValueOrDefault(entry.Key)
                     where count > 0
-                    orderby entry.Key.Bound
-                    select (entry.Key.Bound, count),
+                    orderby entry.Key.ParseBound
+                    select (entry.Key.ParseBound, count),
                 ])
             );
     }
 
     /// <summary>A pool that a reload replaced is there twice until its clients have left.</summary>
-    private static Dictionary<((string, string, string) Kind, double Bound), double> Counts(TopReading? reading) =>
+    private static Dictionary<((string, string, string) Kind, double ParseBound), double> ReadCounts(
+        TopSample? reading
+    ) =>
         (reading?["HISTOGRAMS"] ?? [])
-            .GroupBy(row => ((row.Text("database"), row.Text("user"), row.Text("what")), Bound(row)))
+            .GroupBy(row => ((row.Text("database"), row.Text("user"), row.Text("what")), ParseBound(row)))
             .ToDictionary(rows => rows.Key, rows => rows.Sum(row => row.Number("count")));
 
     /// <summary>
     /// The time in microseconds that this share of all values (0 to 1) did not exceed; 0 if there are none.
     /// </summary>
-    internal double Quantile(double share)
+    internal double Quantile(double quantile)
     {
-        var left = share * Count;
+        var left = quantile * Count;
         foreach (var (bound, count) in _buckets)
         {
             left -= count;
@@ -52,10 +54,10 @@ internal sealed class TopLatencies
                 return bound;
         }
 
-        return _buckets.Count == 0 ? 0 : _buckets[^1].Bound;
+        return _buckets.Count == 0 ? 0 : _buckets[^1].ParseBound;
     }
 
-    private static double Bound(TopRow row) =>
+    private static double ParseBound(TopRow row) =>
         double.TryParse(row.Text("le_us"), CultureInfo.InvariantCulture, out var bound)
             ? bound
             : double.PositiveInfinity;

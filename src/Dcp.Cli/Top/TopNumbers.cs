@@ -13,20 +13,20 @@ internal static class TopNumbers
         number switch
         {
             < 1e3 => number.ToString("0", CultureInfo.InvariantCulture),
-            < 1e6 => Short(number / 1e3, "k"),
-            < 1e9 => Short(number / 1e6, "M"),
-            _ => Short(number / 1e9, "G"),
+            < 1e6 => FormatShort(number / 1e3, "k"),
+            < 1e9 => FormatShort(number / 1e6, "M"),
+            _ => FormatShort(number / 1e9, "G"),
         };
 
     internal static string Time(double microseconds) =>
         microseconds switch
         {
             0 => "0",
-            < 1e3 => Short(microseconds, "us"),
-            < 1e6 => Short(microseconds / 1e3, "ms"),
-            _ => Short(microseconds / 1e6, "s"),
+            < 1e3 => FormatShort(microseconds, "us"),
+            < 1e6 => FormatShort(microseconds / 1e3, "ms"),
+            _ => FormatShort(microseconds / 1e6, "s"),
         };
 
-    private static string Short(double number, string unit) =>
+    private static string FormatShort(double number, string unit) =>
         number.ToString(number < 10 ? "0.0" : "0", CultureInfo.InvariantCulture) + unit;
 }

@@ -6,14 +6,14 @@ namespace Dcp.Cli.Top;
 /// <param name="rows">Rows of SHOW PROBLEMS.</param>
 internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
 {
-    private const int Most = 3;
-    private const int MostWrapped = 2;
-    private const int MostLines = 7;
+    private const int MaxProblems = 3;
+    private const int MaxWrapped = 2;
+    private const int MaxLines = 7;
 
     /// <summary>
     /// The kinds whose long text ends with advice. They follow the others, so that they hide no outage.
     /// </summary>
-    private static readonly string[] s_diagnoses =
+    private static readonly string[] s_diagnosticKinds =
     [
         "login",
         "lock",
@@ -25,33 +25,33 @@ internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
         "state",
     ];
 
-    internal IReadOnlyList<TopRow> Present { get; } =
-    [.. rows.Where(problem => problem.Text("until").Length == 0).OrderBy(RankOf)];
+    internal IReadOnlyList<TopRow> Active { get; } =
+    [.. rows.Where(problem => problem.Text("until").Length == 0).OrderBy(GetRank)];
 
     /// <summary>Only the first diagnoses are wrapped, to leave room for the tables.</summary>
     internal IEnumerable<TopCell[]> Lines(int width)
     {
         var wrapped = 0;
-        foreach (var problem in Present.Take(Most))
+        foreach (var problem in Active.Take(MaxProblems))
         {
-            var text = AnswerText.Printable(problem.Text("text"));
-            var shade = problem.Text("kind") is "pinned" or "busy" or "pool" or "state"
-                ? TopShade.Warning
-                : TopShade.Bad;
-            foreach (var line in RankOf(problem) >= 0 && ++wrapped <= MostWrapped ? Wrap(text, width) : [text])
-                yield return [new(line, shade)];
+            var text = ResultFormatter.Sanitize(problem.Text("text"));
+            var style = problem.Text("kind") is "pinned" or "busy" or "pool" or "state"
+                ? TopStyle.Warning
+                : TopStyle.Bad;
+            foreach (var line in GetRank(problem) >= 0 && ++wrapped <= MaxWrapped ? Wrap(text, width) : [text])
+                yield return [new(line, style)];
         }
 
-        if (Present.Count > Most)
-            yield return [new($"{Present.Count - Most} more: SHOW PROBLEMS", TopShade.Bad)];
+        if (Active.Count > MaxProblems)
+            yield return [new($"{Active.Count - MaxProblems} more: SHOW PROBLEMS", TopStyle.Bad)];
     }
 
-    private static int RankOf(TopRow problem) => Array.IndexOf(s_diagnoses, problem.Text("kind"));
+    private static int GetRank(TopRow problem) => Array.IndexOf(s_diagnosticKinds, problem.Text("kind"));
 
     /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
     private static IEnumerable<string> Wrap(string text, int width)
     {
-        for (var lines = 1; lines < MostLines && text.Length > width; lines++)
+        for (var lines = 1; lines < MaxLines && text.Length > width; lines++)
         {
             var end = text.LastIndexOf(' ', Math.Max(0, width));
             if (end <= 0)

@@ -4,13 +4,13 @@ using Dcp.Terminal;
 
 namespace Dcp.Cli.Top;
 
-/// <summary>Reads and shows the figures until the user quits.</summary>
+/// <summary>Reads and shows the stats until the user quits.</summary>
 internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvider clock)
 {
-    /// <summary>Rates and quantiles cover this many readings, so that they are steady enough to read.</summary>
-    private const int Window = 5;
+    /// <summary>Rates and quantiles cover this many samples, so that they are steady enough to read.</summary>
+    private const int WindowSize = 5;
 
-    private readonly List<TopReading> _readings = [];
+    private readonly List<TopSample> _samples = [];
     private string? _problem;
     private string _readAt = "";
     private int _scroll;
@@ -19,16 +19,16 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     private bool _isTyping;
 
     /// <summary>Prints one screen as text, with the events of one interval.</summary>
-    internal async Task OnceAsync(TextWriter output, CancellationToken cancellation)
+    internal async Task RunOnceAsync(TextWriter output, CancellationToken cancellation)
     {
         var before = await reader.ReadAsync(cancellation);
         await Task.Delay(interval, clock, cancellation);
         var now = await reader.ReadAsync(cancellation);
         TopScreen screen = new(before, now, clock.GetElapsedTime(before.At, now.At).TotalSeconds);
         StringBuilder text = new();
-        foreach (var line in screen.Head(Time()).Concat(screen.Body(int.MaxValue)))
+        foreach (var line in screen.Header(FormatTime()).Concat(screen.Body(int.MaxValue)))
         {
-            TopPainter.Paint(text, line, int.MaxValue, colours: TopTerminal.HasColours);
+            TopRenderer.Render(text, line, int.MaxValue, colours: TopTerminal.HasColours);
             text.Append('\n');
         }
 
@@ -37,79 +37,79 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
 
     internal async Task RunAsync(TextWriter output, CancellationToken cancellation)
     {
-        // The first reading comes before the screen changes, so that connection errors appear as plain text.
+        // The first sample comes before the screen changes, so that connection errors appear as plain text.
         Add(await reader.ReadAsync(cancellation));
         using TopTerminal terminal = new(output);
-        do Show(terminal);
+        do Render(terminal);
         while (
-            await WatchAsync(terminal, token => Task.Delay(interval, clock, token), cancellation)
-            && await WatchAsync(terminal, ReadAsync, cancellation)
+            await HandleKeysWhileAsync(terminal, token => Task.Delay(interval, clock, token), cancellation)
+            && await HandleKeysWhileAsync(terminal, ReadAsync, cancellation)
         );
     }
 
     /// <summary>
     /// Handles keys during another task, such as the wait for a slow console. False if the user quits.
     /// </summary>
-    private async Task<bool> WatchAsync(
+    private async Task<bool> HandleKeysWhileAsync(
         TopTerminal terminal,
-        Func<CancellationToken, Task> begin,
+        Func<CancellationToken, Task> startTask,
         CancellationToken cancellation
     )
     {
-        using var until = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var task = begin(until.Token);
-        var isEnough = false;
-        while (!task.IsCompleted && !isEnough)
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var task = startTask(stop.Token);
+        var shouldQuit = false;
+        while (!task.IsCompleted && !shouldQuit)
         {
-            await Task.WhenAny(task, terminal.Events.WaitToReadAsync(until.Token).AsTask());
+            await Task.WhenAny(task, terminal.Events.WaitToReadAsync(stop.Token).AsTask());
             cancellation.ThrowIfCancellationRequested();
-            while (!isEnough && terminal.Events.TryRead(out var pressed))
+            while (!shouldQuit && terminal.Events.TryRead(out var pressed))
             {
-                isEnough = pressed is { } one && !Handle(one);
-                Show(terminal);
+                shouldQuit = pressed is { } one && !HandleKey(one);
+                Render(terminal);
             }
         }
 
-        await until.CancelAsync();
+        await stop.CancelAsync();
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!isEnough)
+        if (!shouldQuit)
             await task;
-        return !isEnough;
+        return !shouldQuit;
     }
 
-    private void Add(TopReading reading)
+    private void Add(TopSample sample)
     {
-        _readings.Add(reading);
-        _readAt = Time();
+        _samples.Add(sample);
+        _readAt = FormatTime();
     }
 
     private async Task ReadAsync(CancellationToken cancellation)
     {
         try
         {
-            var reading = await reader.ReadAsync(cancellation);
+            var sample = await reader.ReadAsync(cancellation);
 
             // After a restart of the process, earlier counters cannot be compared.
             if (_problem is not null)
-                _readings.Clear();
-            Add(reading);
-            if (_readings.Count > Window)
-                _readings.RemoveAt(0);
+                _samples.Clear();
+            Add(sample);
+            if (_samples.Count > WindowSize)
+                _samples.RemoveAt(0);
             _problem = null;
         }
-        catch (Exception e) when (e is IOException or OutsideFailedException)
+        catch (Exception e) when (e is IOException or ExternalFailureException)
         {
-            _readings.RemoveRange(0, _readings.Count - 1);
+            _samples.RemoveRange(0, _samples.Count - 1);
             _problem = e.Message;
         }
     }
 
     /// <summary>Handles a key. False if the user quits.</summary>
-    private bool Handle(ConsoleKeyInfo key)
+    private bool HandleKey(ConsoleKeyInfo key)
     {
         if (_isTyping)
         {
-            Type(key);
+            HandleFilterKey(key);
             return true;
         }
 
@@ -133,7 +133,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     }
 
     /// <summary>Handles a key of the filter's text. Enter ends the input, and Escape cancels it.</summary>
-    private void Type(ConsoleKeyInfo key)
+    private void HandleFilterKey(ConsoleKeyInfo key)
     {
         _isTyping = key.Key is not (ConsoleKey.Enter or ConsoleKey.Escape);
         if (key.Key == ConsoleKey.Escape)
@@ -144,33 +144,33 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             _filter += key.KeyChar;
     }
 
-    private void Show(TopTerminal terminal)
+    private void Render(TopTerminal terminal)
     {
         var (width, height) = TopTerminal.Size;
-        var (before, now) = (_readings.Count > 1 ? _readings[0] : null, _readings[^1]);
+        var (before, now) = (_samples.Count > 1 ? _samples[0] : null, _samples[^1]);
         TopScreen screen = new(before, now, before is null ? 0 : clock.GetElapsedTime(before.At, now.At).TotalSeconds);
-        List<IReadOnlyList<TopCell>> lines = [.. screen.Head(_readAt, _problem is not null, width)];
+        List<IReadOnlyList<TopCell>> lines = [.. screen.Header(_readAt, _problem is not null, width)];
         if (_problem is { } problem)
-            lines.Add([new(Admin.AnswerText.Printable(problem), TopShade.Bad)]);
+            lines.Add([new(Admin.ResultFormatter.Sanitize(problem), TopStyle.Bad)]);
         List<TopCell[]> body = [.. screen.Body(width, _order, _filter)];
-        var room = Math.Max(1, height - lines.Count - 1);
-        _scroll = Math.Clamp(_scroll, 0, Math.Max(0, body.Count - room));
-        lines.AddRange(body.Skip(_scroll).Take(room));
+        var visibleRows = Math.Max(1, height - lines.Count - 1);
+        _scroll = Math.Clamp(_scroll, 0, Math.Max(0, body.Count - visibleRows));
+        lines.AddRange(body.Skip(_scroll).Take(visibleRows));
         while (lines.Count < height - 1)
             lines.Add([]);
-        var below = Math.Max(0, body.Count - _scroll - room);
-        lines.Add([new(Keys(below), TopShade.Faint)]);
+        var hiddenRows = Math.Max(0, body.Count - _scroll - visibleRows);
+        lines.Add([new(FormatKeyHelp(hiddenRows), TopStyle.Faint)]);
         terminal.Show(lines, width, TopTerminal.HasColours);
     }
 
-    private string Keys(int below)
+    private string FormatKeyHelp(int hiddenRows)
     {
         if (_isTyping)
             return $"filter: {_filter}_   Enter to apply, Esc to clear";
         var filter = _filter.Length > 0 ? $"filter: {_filter} (Esc to clear)" : "/ filter";
-        var more = below > 0 || _scroll > 0 ? $"   {below} more lines: arrows, PgDn" : "";
+        var more = hiddenRows > 0 || _scroll > 0 ? $"   {hiddenRows} more lines: arrows, PgDn" : "";
         return $"q quit   s sorted by {_order.ToLabel()}   {filter}{more}";
     }
 
-    private string Time() => clock.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
+    private string FormatTime() => clock.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 }

@@ -5,7 +5,7 @@ using Dcp.Terminal;
 namespace Dcp.Cli.Top;
 
 /// <summary>
-/// Reads all figures from a console over one connection, which it opens again if it was lost. Used by one task at a
+/// Reads all stats from a console over one connection, which it opens again if it was lost. Used by one task at a
 /// time.
 /// </summary>
 internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock) : IDisposable
@@ -33,40 +33,40 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
         "STATE_COSTS",
         "STATE_CAUSES",
     ];
-    private static readonly TimeSpan s_answerLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly HashSet<string> _unknown = [];
+    private readonly HashSet<string> _unsupported = [];
     private SimpleQueryClient? _client;
 
-    /// <exception cref="OutsideFailedException">The console cannot be reached, or refuses the
+    /// <exception cref="ExternalFailureException">The console cannot be reached, or refuses the
     /// login.</exception>
     /// <exception cref="IOException">The connection was lost.</exception>
-    internal async Task<TopReading> ReadAsync(CancellationToken cancellation)
+    internal async Task<TopSample> ReadAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
             _client ??= await ConnectAsync(cancellation);
-            limit.CancelAfter(s_answerLimit);
+            limit.CancelAfter(s_responseTimeout);
             Dictionary<string, IReadOnlyList<TopRow>> tables = [];
-            tables["VERSION"] = await AskAsync("VERSION", limit.Token);
-            foreach (var show in s_shows.Where(show => !_unknown.Contains(show)))
+            tables["VERSION"] = await QueryAsync("VERSION", limit.Token);
+            foreach (var show in s_shows.Where(show => !_unsupported.Contains(show)))
             {
                 var table = show == DcpPools ? Pools : show;
                 if (tables.ContainsKey(table))
                     continue;
                 try
                 {
-                    tables[table] = await AskAsync(show, limit.Token);
+                    tables[table] = await QueryAsync(show, limit.Token);
                 }
                 catch (ServerErrorException)
                 {
                     // The console is PgBouncer's, or that of an older dcp.
-                    _unknown.Add(show);
+                    _unsupported.Add(show);
                 }
             }
 
-            return new TopReading(clock.GetTimestamp(), tables);
+            return new TopSample(clock.GetTimestamp(), tables);
         }
         catch (Exception e)
         {
@@ -89,14 +89,14 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
 
     private Task<SimpleQueryClient> ConnectAsync(CancellationToken cancellation)
     {
-        _unknown.Clear();
+        _unsupported.Clear();
         return ConsoleLogin.ConnectAsync(console, cancellation);
     }
 
-    private async Task<IReadOnlyList<TopRow>> AskAsync(string show, CancellationToken cancellation)
+    private async Task<IReadOnlyList<TopRow>> QueryAsync(string show, CancellationToken cancellation)
     {
-        var answer = await _client!.QueryAsync($"SHOW {show}", cancellation);
-        var names = answer.Columns.Select(column => column.Name);
-        return [.. answer.Rows.Select(row => new TopRow(names.Zip(row).ToDictionary()))];
+        var result = await _client!.QueryAsync($"SHOW {show}", cancellation);
+        var names = result.Columns.Select(column => column.Name);
+        return [.. result.Rows.Select(row => new TopRow(names.Zip(row).ToDictionary()))];
     }
 }

@@ -2,14 +2,14 @@ using Dcp.Cli.Admin;
 
 namespace Dcp.Cli.Top;
 
-/// <summary>Converts two readings to the lines of a screen: the present state, and the events between them.</summary>
-/// <param name="before">Null if there is only one reading, so that no rate is known.</param>
+/// <summary>Converts two samples to the lines of a screen: the present state, and the events between them.</summary>
+/// <param name="before">Null if there is only one sample, so that no rate is known.</param>
 /// <param name="seconds">The time between the two.</param>
-internal sealed class TopScreen(TopReading? before, TopReading now, double seconds)
+internal sealed class TopScreen(TopSample? before, TopSample now, double seconds)
 {
     private const string Console = "pgbouncer";
-    private const int MostHolders = 8;
-    private const int MostStatements = 8;
+    private const int MaxHolders = 8;
+    private const int MaxStatements = 8;
 
     private readonly IReadOnlyDictionary<(string, string, string), TopLatencies> _latencies = TopLatencies.Between(
         before,
@@ -19,33 +19,33 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
     private readonly TopStateCosts _stateCosts = new(before, now, seconds);
 
     /// <summary>The lines about the whole process, which are always visible.</summary>
-    /// <param name="clock">The time of these figures.</param>
-    /// <param name="isOld">The figures are old, because there is no newer answer.</param>
+    /// <param name="clock">The time of these stats.</param>
+    /// <param name="isStale">The stats are old, because there is no newer answer.</param>
     /// <param name="width">The width of the screen.</param>
-    internal IEnumerable<TopCell[]> Head(string clock, bool isOld = false, int width = int.MaxValue)
+    internal IEnumerable<TopCell[]> Header(string clock, bool isStale = false, int width = int.MaxValue)
     {
         var pools = Pools().ToList();
         var state =
-            isOld ? new TopCell("no response since", TopShade.Bad)
-            : now.Find("STATE", ("key", "paused"))?.Text("value") == "yes" ? new TopCell("paused", TopShade.Warning)
+            isStale ? new TopCell("no response since", TopStyle.Bad)
+            : now.Find("STATE", ("key", "paused"))?.Text("value") == "yes" ? new TopCell("paused", TopStyle.Warning)
             : now.Find("STATE", ("key", "suspended"))?.Text("value") == "yes"
-                ? new TopCell("suspended", TopShade.Warning)
-            : new TopCell("active", TopShade.Good);
+                ? new TopCell("suspended", TopStyle.Warning)
+            : new TopCell("active", TopStyle.Good);
         var waiting = pools.Sum(pool => pool.Number("cl_waiting"));
         yield return
         [
-            new($"{now.Version}  ", TopShade.Heading),
+            new($"{now.Version}  ", TopStyle.Heading),
             state,
-            isOld ? $" {clock}" : $"  {now.Find("STATE", ("key", "transport"))?.Text("value")}  {clock}",
+            isStale ? $" {clock}" : $"  {now.Find("STATE", ("key", "transport"))?.Text("value")}  {clock}",
         ];
-        var cleaning = pools.Sum(pool => pool.Number("sv_tested"));
+        var resetting = pools.Sum(pool => pool.Number("sv_tested"));
         TopCell[] connections =
         [
             $"clients {TopNumbers.Count(pools.Sum(pool => pool.Number("cl_active")))} active ",
-            new($"{TopNumbers.Count(waiting)} waiting", waiting > 0 ? TopShade.Warning : TopShade.Plain),
+            new($"{TopNumbers.Count(waiting)} waiting", waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
             $"   servers {TopNumbers.Count(pools.Sum(pool => pool.Number("sv_active")))} active "
                 + $"{TopNumbers.Count(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle"
-                + (cleaning > 0 ? $" {TopNumbers.Count(cleaning)} resetting" : ""),
+                + (resetting > 0 ? $" {TopNumbers.Count(resetting)} resetting" : ""),
         ];
         var rates =
             $"{Rate("xact_count")} tx/s  {Rate("query_count")} queries/s   in "
@@ -61,7 +61,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
         }
 
         TopProblems problems = new(now["PROBLEMS"]);
-        foreach (var line in new TopReach(now["TARGETS"], problems.Present).Lines().Concat(problems.Lines(width)))
+        foreach (var line in new TopReachability(now["TARGETS"], problems.Active).Lines().Concat(problems.Lines(width)))
             yield return line;
     }
 
@@ -108,23 +108,23 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
                 .OrderByDescending(pool => order == TopOrder.Waiting ? pool.Number("cl_waiting") : 0)
                 .ThenBy(pool => order == TopOrder.Name ? pool.Text("database") : "", StringComparer.Ordinal)
                 .ThenByDescending(pool => order == TopOrder.Clients ? pool.Number("cl_active") : 0)
-                .ThenByDescending(pool => Done(pool, "total"))
+                .ThenByDescending(pool => GetCount(pool, "total"))
                 .ThenByDescending(pool => pool.Number("cl_active"))
         )
         {
             var waiting = pool.Number("cl_waiting");
-            var longest = (pool.Number("maxwait") * 1e6) + pool.Number("maxwait_us");
+            var maxWait = (pool.Number("maxwait") * 1e6) + pool.Number("maxwait_us");
             table.Add(
-                Name(pool.Text("database")),
-                Name(pool.Text("user")),
+                Sanitize(pool.Text("database")),
+                Sanitize(pool.Text("user")),
                 TopNumbers.Count(pool.Number("cl_active")),
-                new(TopNumbers.Count(waiting), waiting > 0 ? TopShade.Warning : TopShade.Plain),
-                new(TopNumbers.Time(longest), longest > 1e6 ? TopShade.Bad : TopShade.Plain),
+                new(TopNumbers.Count(waiting), waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
+                new(TopNumbers.Time(maxWait), maxWait > 1e6 ? TopStyle.Bad : TopStyle.Plain),
                 TopNumbers.Count(pool.Number("sv_active")),
                 TopNumbers.Count(pool.Number("sv_idle") + pool.Number("sv_used")),
                 pool.Has("pool_size") ? TopNumbers.Count(pool.Number("pool_size")) : "",
-                PerSecond(Done(pool, "total")),
-                PerSecond(Done(pool, "server")),
+                PerSecond(GetCount(pool, "total")),
+                PerSecond(GetCount(pool, "server")),
                 TopNumbers.Count(pool.Number("sv_tested")),
                 TopNumbers.Count(pool.Number("sv_login")),
                 pool.Text("pool_mode")
@@ -157,20 +157,20 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             .Where(row =>
                 row.Text("state") != "keeps its server" || waiting.Contains((row.Text("database"), row.Text("user")))
             );
-        foreach (var row in holders.OrderBy(row => row.Has("blocked_by")).Take(MostHolders))
+        foreach (var row in holders.OrderBy(row => row.Has("blocked_by")).Take(MaxHolders))
         {
             var state =
                 row.Has("blocked_by") ? $"blocked by {row.Text("blocked_by")}"
                 : row.Text("state") == "keeps its server" ? row.Text("pinned")
                 : row.Text("state");
             table.Add(
-                Name(row.Text("application_name") is { Length: > 0 } name ? name : row.Text("addr")),
+                Sanitize(row.Text("application_name") is { Length: > 0 } name ? name : row.Text("addr")),
                 row.Text("id"),
-                Name($"{row.Text("database")}/{row.Text("user")}"),
+                Sanitize($"{row.Text("database")}/{row.Text("user")}"),
                 row.Text("server_pid"),
-                new(Name(state), state == "running" ? TopShade.Plain : TopShade.Warning),
+                new(Sanitize(state), state == "running" ? TopStyle.Plain : TopStyle.Warning),
                 TopNumbers.Time(row.Number("state_ms") * 1e3),
-                Name(row.Text("statement"))
+                Sanitize(row.Text("statement"))
             );
         }
 
@@ -192,15 +192,16 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             new(">SERVER LOGIN p99", 4)
         );
         foreach (
-            var pool in Pools().Where(pool => Done(pool, "total") + Done(pool, "server") + Done(pool, "login") > 0)
+            var pool in Pools()
+                .Where(pool => GetCount(pool, "total") + GetCount(pool, "server") + GetCount(pool, "login") > 0)
         )
         {
-            var wait = Of(pool, "wait")?.Quantile(0.99) ?? 0;
+            var wait = GetLatencies(pool, "wait")?.Quantile(0.99) ?? 0;
             table.Add(
-                Name(pool.Text("database")),
-                Name(pool.Text("user")),
+                Sanitize(pool.Text("database")),
+                Sanitize(pool.Text("user")),
                 Quantile(pool, "wait", 0.5),
-                new(Quantile(pool, "wait", 0.99), wait > 1e6 ? TopShade.Bad : TopShade.Plain),
+                new(Quantile(pool, "wait", 0.99), wait > 1e6 ? TopStyle.Bad : TopStyle.Plain),
                 Quantile(pool, "server", 0.5),
                 Quantile(pool, "server", 0.99),
                 Quantile(pool, "total", 0.5),
@@ -228,19 +229,19 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             "STATEMENT"
         );
         var total = now["STATEMENTS"].Sum(row => row.Number("database_ms"));
-        foreach (var row in now["STATEMENTS"].Where(row => row.Has("database")).Take(MostStatements))
+        foreach (var row in now["STATEMENTS"].Where(row => row.Has("database")).Take(MaxStatements))
         {
-            var own = row.Number("total_ms");
+            var totalMs = row.Number("total_ms");
             table.Add(
-                Name($"{row.Text("database")}/{row.Text("user")}"),
+                Sanitize($"{row.Text("database")}/{row.Text("user")}"),
                 Percent(row.Number("database_ms"), total),
                 TopNumbers.Count(row.Number("calls")),
                 TopNumbers.Time(row.Number("mean_ms") * 1e3),
                 TopNumbers.Time(row.Number("max_ms") * 1e3),
-                Percent(row.Number("wait_ms"), own),
-                Percent(row.Number("send_ms"), own),
+                Percent(row.Number("wait_ms"), totalMs),
+                Percent(row.Number("send_ms"), totalMs),
                 TopNumbers.Count(row.Number("errors")),
-                Name(row.Text("statement"))
+                Sanitize(row.Text("statement"))
             );
         }
 
@@ -268,23 +269,23 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             var old = before?.Find("FRONTENDS", ("name", row.Text("name")));
             var up = row.Number("targets_up");
             table.Add(
-                Name(row.Text("name")),
+                Sanitize(row.Text("name")),
                 TopNumbers.Count(row.Number("sessions")),
                 new(
                     TopNumbers.Count(row.Number("waiting")),
-                    row.Number("waiting") > 0 ? TopShade.Warning : TopShade.Plain
+                    row.Number("waiting") > 0 ? TopStyle.Warning : TopStyle.Plain
                 ),
                 TopNumbers.Count(row.Number("maxconn")),
-                Growth(row, old, "total_sessions", TopNumbers.Count),
-                Growth(row, old, "bytes_in", TopNumbers.Bytes),
-                Growth(row, old, "bytes_out", TopNumbers.Bytes),
+                FormatRate(row, old, "total_sessions", TopNumbers.Count),
+                FormatRate(row, old, "bytes_in", TopNumbers.Bytes),
+                FormatRate(row, old, "bytes_out", TopNumbers.Bytes),
                 TopNumbers.Count(row.Number("errors")),
                 TopNumbers.Count(row.Number("retries")),
                 new(
                     $"{up:0}/{row.Number("targets"):0}",
-                    up == 0 ? TopShade.Bad
-                        : up < row.Number("targets") ? TopShade.Warning
-                        : TopShade.Good
+                    up == 0 ? TopStyle.Bad
+                        : up < row.Number("targets") ? TopStyle.Warning
+                        : TopStyle.Good
                 )
             );
         }
@@ -306,7 +307,7 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             new("CHECKS", 3),
             "LAST"
         );
-        foreach (var row in now["TARGETS"].OrderBy(row => !TopReach.IsDown(row)))
+        foreach (var row in now["TARGETS"].OrderBy(row => !TopReachability.IsDown(row)))
         {
             var old = before?.Find(
                 "TARGETS",
@@ -317,22 +318,22 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
             );
             var status = row.Text("status");
             table.Add(
-                Name($"{row.Text("owner")}/{row.Text("name")}"),
-                Name(row.Text("address")),
+                Sanitize($"{row.Text("owner")}/{row.Text("name")}"),
+                Sanitize(row.Text("address")),
                 new(
-                    TopReach.IsUntried(row) ? "not tried yet" : status,
-                    TopReach.IsUntried(row) ? TopShade.Faint
-                        : status is "UP" or "no check" ? TopShade.Good
-                        : status.StartsWith("DOWN", StringComparison.Ordinal) ? TopShade.Bad
-                        : TopShade.Warning
+                    TopReachability.IsUntried(row) ? "not tried yet" : status,
+                    TopReachability.IsUntried(row) ? TopStyle.Faint
+                        : status is "UP" or "no check" ? TopStyle.Good
+                        : status.StartsWith("DOWN", StringComparison.Ordinal) ? TopStyle.Bad
+                        : TopStyle.Warning
                 ),
-                Name(row.Text("role")),
+                Sanitize(row.Text("role")),
                 TopNumbers.Count(row.Number("connections")),
                 row.Text("weight") + (row.Number("backup") > 0 ? "b" : ""),
-                Growth(row, old, "total_connections", TopNumbers.Count),
+                FormatRate(row, old, "total_connections", TopNumbers.Count),
                 TopNumbers.Count(row.Number("connect_errors")),
                 row.Text("history"),
-                new(Name(row.Text("last_check")), TopShade.Faint)
+                new(Sanitize(row.Text("last_check")), TopStyle.Faint)
             );
         }
 
@@ -346,44 +347,44 @@ internal sealed class TopScreen(TopReading? before, TopReading now, double secon
         {
             var state = row.Text("state");
             table.Add(
-                Name(row.Text("node")),
+                Sanitize(row.Text("node")),
                 new(
                     state,
-                    state is "self" or "member" ? TopShade.Good
-                        : state == "off" ? TopShade.Faint
-                        : TopShade.Bad
+                    state is "self" or "member" ? TopStyle.Good
+                        : state == "off" ? TopStyle.Faint
+                        : TopStyle.Bad
                 ),
                 row.Text("version"),
-                Name(row.Text("detail"))
+                Sanitize(row.Text("detail"))
             );
         }
 
         return table;
     }
 
-    private TopLatencies? Of(TopRow pool, string what) =>
-        _latencies.GetValueOrDefault((pool.Text("database"), pool.Text("user"), what));
+    private TopLatencies? GetLatencies(TopRow pool, string kind) =>
+        _latencies.GetValueOrDefault((pool.Text("database"), pool.Text("user"), kind));
 
-    private double Done(TopRow pool, string what) => Of(pool, what)?.Count ?? 0;
+    private double GetCount(TopRow pool, string kind) => GetLatencies(pool, kind)?.Count ?? 0;
 
-    private string Quantile(TopRow pool, string what, double share) =>
-        Of(pool, what) is { Count: > 0 } some ? TopNumbers.Time(some.Quantile(share)) : "-";
+    private string Quantile(TopRow pool, string kind, double quantile) =>
+        GetLatencies(pool, kind) is { Count: > 0 } latencies ? TopNumbers.Time(latencies.Quantile(quantile)) : "-";
 
     private string PerSecond(double count) => before is null || seconds <= 0 ? "-" : TopNumbers.Count(count / seconds);
 
-    private string Growth(TopRow row, TopRow? old, string column, Func<double, string> format) =>
+    private string FormatRate(TopRow row, TopRow? old, string column, Func<double, string> format) =>
         old is null || seconds <= 0 ? "-" : format(Math.Max(0, row.Number(column) - old.Number(column)) / seconds);
 
     private string Rate(string column, Func<double, string>? format = null)
     {
         if (before is null || seconds <= 0)
             return "-";
-        var growth = Sum(now) - Sum(before);
-        return (format ?? TopNumbers.Count)(Math.Max(0, growth) / seconds);
+        var delta = Sum(now) - Sum(before);
+        return (format ?? TopNumbers.Count)(Math.Max(0, delta) / seconds);
 
-        double Sum(TopReading reading) =>
+        double Sum(TopSample reading) =>
             reading["STATS_TOTALS"].Where(row => row.Text("database") != Console).Sum(row => row.Number(column));
     }
 
-    private static string Name(string text) => AnswerText.Printable(text);
+    private static string Sanitize(string text) => ResultFormatter.Sanitize(text);
 }

@@ -2,12 +2,12 @@ using Dcp.Cli.Admin;
 
 namespace Dcp.Cli.Top;
 
-/// <summary>The cost of session state between two readings. Rows without a cost are left out.</summary>
-/// <param name="before">Null if there is only one reading, so that no rate is known.</param>
+/// <summary>The cost of session state between two samples. Rows without a cost are left out.</summary>
+/// <param name="before">Null if there is only one sample, so that no rate is known.</param>
 /// <param name="seconds">The time between the two.</param>
-internal sealed class TopStateCosts(TopReading? before, TopReading now, double seconds)
+internal sealed class TopStateCosts(TopSample? before, TopSample now, double seconds)
 {
-    private const int MostCauses = 5;
+    private const int MaxCauses = 5;
 
     internal TopTable PoolTable()
     {
@@ -22,7 +22,7 @@ internal sealed class TopStateCosts(TopReading? before, TopReading now, double s
         {
             if (rate("questions") + rate("cleanings") + rate("restores") + rate("own_answers") > 0)
                 table.Add(
-                    PoolOf(row),
+                    FormatPool(row),
                     TopNumbers.Count(rate("questions")),
                     TopNumbers.Count(rate("cleanings")),
                     TopNumbers.Count(rate("restores")),
@@ -37,15 +37,15 @@ internal sealed class TopStateCosts(TopReading? before, TopReading now, double s
     internal TopTable CauseTable()
     {
         TopTable table = new("STATE CAUSES", new(">STATE QUERIES/S", 1), new(">RESETS/S", 2), "STATEMENT");
-        foreach (var (row, rate) in Rates("STATE_CAUSES").Where(one => Cost(one.Rate) > 0).Take(MostCauses))
+        foreach (var (row, rate) in Rates("STATE_CAUSES").Where(one => Cost(one.Rate) > 0).Take(MaxCauses))
         {
             table.Add(
-                PoolOf(row),
+                FormatPool(row),
                 TopNumbers.Count(rate("questions")),
                 TopNumbers.Count(rate("cleanings")),
-                AnswerText.Printable(row.Text("statement"))
+                ResultFormatter.Sanitize(row.Text("statement"))
             );
-            table.AddDetail(new TopCell($"  {AnswerText.Printable(row.Text("reason"))}", TopShade.Faint));
+            table.AddDetail(new TopCell($"  {ResultFormatter.Sanitize(row.Text("reason"))}", TopStyle.Faint));
         }
 
         return table;
@@ -56,19 +56,20 @@ internal sealed class TopStateCosts(TopReading? before, TopReading now, double s
     {
         if (before is null || seconds <= 0)
             return [];
-        var old = before[show].ToLookup(KeyOf);
+        var old = before[show].ToLookup(GetKey);
         return now[show]
-            .Select(row => (Row: row, Rate: RateOf(row, old[KeyOf(row)].FirstOrDefault())))
+            .Select(row => (Row: row, Rate: GetRates(row, old[GetKey(row)].FirstOrDefault())))
             .OrderByDescending(one => Cost(one.Rate));
     }
 
-    private Func<string, double> RateOf(TopRow row, TopRow? old) =>
+    private Func<string, double> GetRates(TopRow row, TopRow? old) =>
         column => Math.Max(0, row.Number(column) - (old?.Number(column) ?? 0)) / seconds;
 
     private static double Cost(Func<string, double> rate) => rate("questions") + rate("cleanings");
 
-    private static (string, string, string, string) KeyOf(TopRow row) =>
+    private static (string, string, string, string) GetKey(TopRow row) =>
         (row.Text("database"), row.Text("user"), row.Text("statement"), row.Text("reason"));
 
-    private static string PoolOf(TopRow row) => AnswerText.Printable($"{row.Text("database")}/{row.Text("user")}");
+    private static string FormatPool(TopRow row) =>
+        ResultFormatter.Sanitize($"{row.Text("database")}/{row.Text("user")}");
 }

@@ -18,10 +18,10 @@ internal sealed class TopTable(params TopColumn[] columns)
     private const int Gap = 2;
 
     /// <summary>The minimum width of texts, however narrow the screen is.</summary>
-    private const int Least = 14;
+    private const int MinWidth = 14;
 
     /// <summary>Columns are removed before texts become shorter than this.</summary>
-    private const int Readable = 24;
+    private const int ReadableWidth = 24;
 
     private readonly List<TopCell[]> _rows = [];
     private readonly Dictionary<TopCell[], TopCell> _details = [];
@@ -49,25 +49,29 @@ internal sealed class TopTable(params TopColumn[] columns)
         );
         if (rows.Count == 0)
             yield break;
-        var natural = columns
+        var naturalWidths = columns
             .Select((column, i) => Math.Max(column.Heading.Length, rows.Max(row => row[i].Text.Length)))
             .ToArray();
-        var shown = Choose(natural, rows, width);
-        var widths = shown.Select(i => natural[i]).ToArray();
-        Narrow(shown, widths, width);
+        var shown = ChooseColumns(naturalWidths, rows, width);
+        var widths = shown.Select(i => naturalWidths[i]).ToArray();
+        ShrinkColumns(shown, widths, width);
         if (!columns[shown[^1]].IsNumber)
             widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(one => (long)one + Gap));
-        yield return Line([.. shown.Select(i => new TopCell(columns[i].Heading, TopShade.Heading))], shown, widths);
+        yield return FormatRow(
+            [.. shown.Select(i => new TopCell(columns[i].Heading, TopStyle.Heading))],
+            shown,
+            widths
+        );
         foreach (var row in rows)
         {
-            yield return Line([.. shown.Select(i => row[i])], shown, widths);
+            yield return FormatRow([.. shown.Select(i => row[i])], shown, widths);
             if (_details.TryGetValue(row, out var detail))
-                yield return [detail with { Text = CutEnd(detail.Text, Math.Max(1, width)) }];
+                yield return [detail with { Text = TruncateEnd(detail.Text, Math.Max(1, width)) }];
         }
     }
 
     /// <summary>The indices of the columns that fit.</summary>
-    private int[] Choose(int[] natural, List<TopCell[]> rows, int width)
+    private int[] ChooseColumns(int[] naturalWidths, List<TopCell[]> rows, int width)
     {
         // Columns that are empty in all rows are removed.
         List<int> shown =
@@ -77,7 +81,9 @@ internal sealed class TopTable(params TopColumn[] columns)
                 .Where(i => columns[i].Rank == 0 || rows.Exists(row => row[i].Text.Length > 0)),
         ];
         while (
-            shown.Sum(i => (long)(columns[i].IsNumber ? natural[i] : Math.Min(natural[i], Readable)) + Gap) - Gap
+            shown.Sum(i =>
+                (long)(columns[i].IsNumber ? naturalWidths[i] : Math.Min(naturalWidths[i], ReadableWidth)) + Gap
+            ) - Gap
                 > width
             && shown.MaxBy(i => columns[i].Rank) is var last
             && columns[last].Rank > 0
@@ -86,19 +92,19 @@ internal sealed class TopTable(params TopColumn[] columns)
         return [.. shown];
     }
 
-    private void Narrow(int[] shown, int[] widths, int width)
+    private void ShrinkColumns(int[] shown, int[] widths, int width)
     {
         // The last text gets what is left.
         for (
-            var over = widths[..^1].Sum(one => (long)one + Gap) + Math.Min(widths[^1], Least) - width;
-            over > 0;
-            over--
+            var excess = widths[..^1].Sum(one => (long)one + Gap) + Math.Min(widths[^1], MinWidth) - width;
+            excess > 0;
+            excess--
         )
         {
             var longest = -1;
             for (var i = 0; i < widths.Length - 1; i++)
             {
-                if (!columns[shown[i]].IsNumber && widths[i] > Least && (longest < 0 || widths[i] > widths[longest]))
+                if (!columns[shown[i]].IsNumber && widths[i] > MinWidth && (longest < 0 || widths[i] > widths[longest]))
                     longest = i;
             }
 
@@ -109,13 +115,14 @@ internal sealed class TopTable(params TopColumn[] columns)
     }
 
     /// <summary>Cuts a text in its middle, because the end of a name says more.</summary>
-    private static string Cut(string text, int width) =>
+    private static string TruncateMiddle(string text, int width) =>
         text.Length <= width ? text : $"{text[..((width - 1) / 2)]}…{text[^(width - 1 - ((width - 1) / 2))..]}";
 
     /// <summary>Cuts the last text of a line, whose beginning says more.</summary>
-    private static string CutEnd(string text, int width) => text.Length <= width ? text : $"{text[..(width - 1)]}…";
+    private static string TruncateEnd(string text, int width) =>
+        text.Length <= width ? text : $"{text[..(width - 1)]}…";
 
-    private TopCell[] Line(TopCell[] row, int[] shown, int[] widths) =>
+    private TopCell[] FormatRow(TopCell[] row, int[] shown, int[] widths) =>
         [
             .. row.Select(
                 (cell, i) =>
@@ -124,8 +131,8 @@ internal sealed class TopTable(params TopColumn[] columns)
                         Text =
                             (
                                 columns[shown[i]].IsNumber ? cell.Text.PadLeft(widths[i])
-                                : i == row.Length - 1 ? CutEnd(cell.Text, widths[i])
-                                : Cut(cell.Text, widths[i]).PadRight(widths[i])
+                                : i == row.Length - 1 ? TruncateEnd(cell.Text, widths[i])
+                                : TruncateMiddle(cell.Text, widths[i]).PadRight(widths[i])
                             ) + (i == row.Length - 1 ? "" : new string(' ', Gap)),
                     }
             ),

@@ -10,10 +10,10 @@ namespace Dcp.Cli.Top;
 /// </summary>
 internal sealed class TopTerminal : IDisposable
 {
-    private const string Enter = "\u001b[?1049h\u001b[?25l";
-    private const string Leave = "\u001b[?25h\u001b[?1049l";
-    private const int SmallestWidth = 20,
-        SmallestHeight = 4;
+    private const string EnterSequence = "\u001b[?1049h\u001b[?25l";
+    private const string LeaveSequence = "\u001b[?25h\u001b[?1049l";
+    private const int MinWidth = 20,
+        MinHeight = 4;
 
     private readonly TextWriter _output;
     private readonly PosixSignalRegistration _resized;
@@ -24,7 +24,7 @@ internal sealed class TopTerminal : IDisposable
     internal TopTerminal(TextWriter output)
     {
         _output = output;
-        _output.Write(Enter);
+        _output.Write(EnterSequence);
         _output.Flush();
 #pragma warning disable CA1416 // dcp only runs on Linux.
         _resized = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => _events.Writer.TryWrite(null));
@@ -46,7 +46,7 @@ internal sealed class TopTerminal : IDisposable
         && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb");
 
     internal static (int Width, int Height) Size =>
-        (Math.Max(SmallestWidth, Console.WindowWidth), Math.Max(SmallestHeight, Console.WindowHeight));
+        (Math.Max(MinWidth, Console.WindowWidth), Math.Max(MinHeight, Console.WindowHeight));
 
     /// <summary>Writes over the old content, line by line, to avoid flicker.</summary>
     internal void Show(IReadOnlyList<IReadOnlyList<TopCell>> lines, int width, bool colours)
@@ -56,7 +56,7 @@ internal sealed class TopTerminal : IDisposable
         {
             if (i > 0)
                 frame.Append("\r\n");
-            TopPainter.Paint(frame, lines[i], width, colours);
+            TopRenderer.Render(frame, lines[i], width, colours);
             frame.Append("\u001b[K");
         }
 
@@ -67,7 +67,7 @@ internal sealed class TopTerminal : IDisposable
     public void Dispose()
     {
         _resized.Dispose();
-        _output.Write(Leave);
+        _output.Write(LeaveSequence);
         _output.Flush();
     }
 

@@ -5,7 +5,7 @@ namespace Dcp.Cluster.Agents;
 /// <summary>Pacemaker's parameters for a resource agent, from environment variables (OCF_RESKEY_name).</summary>
 internal sealed class AgentContext(Func<string, string?> environment, TextWriter output, TextWriter error)
 {
-    internal const string UsualScratch = "/run/resource-agents";
+    internal const string DefaultStateDirectory = "/run/resource-agents";
 
     internal TextWriter Output => output;
 
@@ -13,17 +13,18 @@ internal sealed class AgentContext(Func<string, string?> environment, TextWriter
     internal string Instance => environment("OCF_RESOURCE_INSTANCE") ?? "manual";
 
     /// <summary>A directory that is empty after a boot.</summary>
-    internal string Scratch => environment("HA_RSCTMP") ?? UsualScratch;
+    internal string StateDirectory => environment("HA_RSCTMP") ?? DefaultStateDirectory;
 
-    internal string? Text(string name) => environment($"OCF_RESKEY_{name}") is { Length: > 0 } value ? value : null;
+    internal string? GetString(string name) =>
+        environment($"OCF_RESKEY_{name}") is { Length: > 0 } value ? value : null;
 
     /// <summary>
     /// A time in seconds, written as <c>10</c>, <c>10s</c> or <c>500ms</c>; null if it has another form.
     /// </summary>
-    internal TimeSpan? Time(string name, TimeSpan otherwise)
+    internal TimeSpan? GetDuration(string name, TimeSpan defaultValue)
     {
-        if (Text(name) is not { } text)
-            return otherwise;
+        if (GetString(name) is not { } text)
+            return defaultValue;
         var (digits, unit) = text.EndsWith("ms", StringComparison.Ordinal)
             ? (text[..^2], 0.001)
             : (text.TrimEnd('s'), 1.0);
@@ -33,7 +34,7 @@ internal sealed class AgentContext(Func<string, string?> environment, TextWriter
     }
 
     /// <summary>Writes to Pacemaker's log.</summary>
-    internal void Say(string message) => error.WriteLine($"{Instance}: {message}");
+    internal void Log(string message) => error.WriteLine($"{Instance}: {message}");
 
     /// <summary>Reports the reason, and returns the code.</summary>
     internal int Fail(int code, string message)

@@ -1,5 +1,5 @@
 using System.Xml.Linq;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Agents;
 
@@ -20,21 +20,21 @@ internal static class AgentMetadata
                 <version>1.0</version>
                 <longdesc lang="en">{longText}</longdesc>
                 <shortdesc lang="en">{shortText}</shortdesc>
-                <parameters>{parameters.Select(Parameter)}</parameters>
-                <actions>{actions.Select(Action)}</actions>
+                <parameters>{parameters.Select(CreateParameter)}</parameters>
+                <actions>{actions.Select(CreateAction)}</actions>
             </resource-agent>
             """
         );
         return $"<?xml version=\"1.0\"?>\n<!DOCTYPE resource-agent SYSTEM \"ra-api-1.dtd\">\n{root}\n";
     }
 
-    private static XElement Parameter(AgentParameter parameter)
+    private static XElement CreateParameter(AgentParameter parameter)
     {
         var element = Markup.Element(
             $"""
             <parameter name="{parameter.Name}" unique="0" required="{(parameter.Required ? 1 : 0)}">
-                <longdesc lang="en">{parameter.Short}</longdesc>
-                <shortdesc lang="en">{parameter.Short}</shortdesc>
+                <longdesc lang="en">{parameter.Description}</longdesc>
+                <shortdesc lang="en">{parameter.Description}</shortdesc>
                 <content type="{parameter.Type}"/>
             </parameter>
             """
@@ -43,7 +43,7 @@ internal static class AgentMetadata
         return element;
     }
 
-    private static XElement Action(AgentAction action)
+    private static XElement CreateAction(AgentAction action)
     {
         var element = Markup.Element($"""<action name="{action.Name}" timeout="{action.Timeout}s"/>""");
         element.SetAttributeValue("interval", action.Interval is { } interval ? $"{interval}s" : null);
@@ -52,7 +52,13 @@ internal static class AgentMetadata
 }
 
 /// <param name="Type"><c>string</c>, <c>integer</c>, <c>time</c> or <c>boolean</c>.</param>
-internal sealed record AgentParameter(string Name, string Type, bool Required, string Short, string? Default = null);
+internal sealed record AgentParameter(
+    string Name,
+    string Type,
+    bool Required,
+    string Description,
+    string? Default = null
+);
 
 /// <summary>An action with its times in seconds. Without an interval, it is not repeated.</summary>
 internal sealed record AgentAction(string Name, int Timeout, int? Interval = null);

@@ -18,16 +18,16 @@ internal static class AgentProgram
             return OcfCode.Success;
         }
 
-        if (context.Text("config") is not { } path)
+        if (context.GetString("config") is not { } path)
             return context.Fail(OcfCode.BadArguments, "missing parameter config (dcp's configuration file)");
         var file = PoolerFile.Read(path, isForStart: agent == Pooler && action == "start");
-        if (file.Problem is { } problem && !GoesWithoutConfig(agent, action))
+        if (file.Problem is { } problem && !WorksWithoutConfig(agent, action))
             return context.Fail(OcfCode.NotInstalled, problem);
         try
         {
             return agent == Pooler
-                ? await PoolerAsync(action, new PoolerAgent(context, file, clock), context).ConfigureAwait(false)
-                : await VipAsync(action, new VipAgent(context, file.Config, clock), context).ConfigureAwait(false);
+                ? await RunPoolerAsync(action, new PoolerAgent(context, file, clock), context).ConfigureAwait(false)
+                : await RunVipAsync(action, new VipAgent(context, file.Config, clock), context).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
@@ -39,10 +39,10 @@ internal static class AgentProgram
     /// The action works without a valid configuration, because dcp was started with an earlier one. If it failed, a
     /// mistake in the file would cause the host to be fenced, or prevent an address from using a working dcp.
     /// </summary>
-    private static bool GoesWithoutConfig(string agent, string action) =>
+    private static bool WorksWithoutConfig(string agent, string action) =>
         action is "stop" or "monitor" or "status" || (agent == Vip && action == "start");
 
-    private static async Task<int> PoolerAsync(string action, PoolerAgent agent, AgentContext context) =>
+    private static async Task<int> RunPoolerAsync(string action, PoolerAgent agent, AgentContext context) =>
         action switch
         {
             "start" => await agent.StartAsync().ConfigureAwait(false),
@@ -53,9 +53,9 @@ internal static class AgentProgram
             _ => context.Fail(OcfCode.Unimplemented, $"unknown action '{action}'"),
         };
 
-    private static async Task<int> VipAsync(string action, VipAgent agent, AgentContext context)
+    private static async Task<int> RunVipAsync(string action, VipAgent agent, AgentContext context)
     {
-        if (agent.Problem() is { } problem)
+        if (agent.Validate() is { } problem)
             return context.Fail(OcfCode.BadArguments, problem);
         return action switch
         {

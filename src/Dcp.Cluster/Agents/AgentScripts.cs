@@ -1,5 +1,5 @@
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Agents;
 
@@ -17,14 +17,14 @@ internal static class AgentScripts
 
     // While the program is being replaced, it may be missing or incomplete. Pacemaker would see a failed monitor, then
     // a failed stop, and have the host fenced. So actions that do not need the program work without it.
-    private const string Beginning = """
+    private const string CommonPart = """
         code=$?
         case $code in
         [0-57-9]) exit $code ;; # 6, which an older dcp may say, is 'stop it on all hosts' to Pacemaker
         esac
         """;
 
-    private const string PoolerEnd = """
+    private const string PoolerFallback = """
         name=${HA_RSCTMP:-/run/resource-agents}/dcp-${OCF_RESOURCE_INSTANCE%%:*}
         pid=$(cat "$name.pid" 2>/dev/null) && grep -qz '^supervise$' "/proc/$pid/cmdline" 2>/dev/null || pid=
         case $1 in
@@ -34,7 +34,7 @@ internal static class AgentScripts
         esac
         """;
 
-    private const string VipEnd = """
+    private const string VipFallback = """
         found=$(ip -o address show to "$OCF_RESKEY_ip" | head -n 1)
         case $1 in
         monitor | status) [ -n "$found" ] || exit 7 ;;
@@ -43,8 +43,8 @@ internal static class AgentScripts
         esac
         """;
 
-    internal static string Text(string agent) =>
-        $"{OwnCommand.Call("ocf", agent)}{Beginning}\n{(agent == AgentProgram.Pooler ? PoolerEnd : VipEnd)}\n";
+    internal static string CreateScript(string agent) =>
+        $"{SelfCommand.CreateCallScript("ocf", agent)}{CommonPart}\n{(agent == AgentProgram.Pooler ? PoolerFallback : VipFallback)}\n";
 
     /// <param name="directory">The directory resource.d, usually <c>/usr/lib/ocf/resource.d</c>.</param>
     internal static void Write(string directory)
@@ -53,7 +53,7 @@ internal static class AgentScripts
         foreach (var agent in new[] { AgentProgram.Pooler, AgentProgram.Vip })
         {
             var path = $"{directory}/{ResourceNames.Provider}/{agent}";
-            File.WriteAllText(path, Text(agent));
+            File.WriteAllText(path, CreateScript(agent));
             if (!OperatingSystem.IsWindows())
                 File.SetUnixFileMode(path, Mode);
         }

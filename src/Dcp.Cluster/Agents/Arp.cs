@@ -16,20 +16,20 @@ internal sealed class Arp : IDisposable
 
     private readonly Socket _socket;
     private readonly byte[] _hardware;
-    private readonly AllHosts _network;
+    private readonly BroadcastEndPoint _broadcast;
 
     /// <exception cref="ClusterException">There is no such interface, or the privilege is missing.</exception>
     internal Arp(string device)
     {
-        var nic = Networks.Interface(device);
+        var nic = Networks.GetInterface(device);
         _hardware = nic.GetPhysicalAddress().GetAddressBytes();
         if (_hardware.Length != 6)
             _hardware = new byte[6];
-        _network = new AllHosts(nic.GetIPProperties().GetIPv4Properties().Index);
+        _broadcast = new BroadcastEndPoint(nic.GetIPProperties().GetIPv4Properties().Index);
         try
         {
             _socket = new Socket(AddressFamily.Packet, SocketType.Dgram, (ProtocolType)s_protocol);
-            _socket.Bind(_network);
+            _socket.Bind(_broadcast);
         }
         catch (SocketException e)
         {
@@ -42,38 +42,42 @@ internal sealed class Arp : IDisposable
     internal void Announce(IPAddress address) => Send(operation: 1, address, address);
 
     /// <summary>Asks the network for the owner of the address.</summary>
-    internal void Ask(IPAddress address) => Send(operation: 1, IPAddress.Any, address);
+    internal void SendRequest(IPAddress address) => Send(operation: 1, IPAddress.Any, address);
 
     /// <summary>The hardware addresses that have claimed the address since the last call. Does not wait.</summary>
-    internal IReadOnlyList<string> Answers(IPAddress address)
+    internal IReadOnlyList<string> ReadReplies(IPAddress address)
     {
-        List<string> answers = [];
+        List<string> replies = [];
         var packet = new byte[64];
-        var wanted = address.GetAddressBytes();
+        var addressBytes = address.GetAddressBytes();
         while (_socket.Available > 0)
         {
             // Operation 2 is a reply. The sender's hardware address is at position 8, and its protocol address at 14.
-            if (_socket.Receive(packet) >= PacketLength && packet[7] == 2 && packet.AsSpan(14, 4).SequenceEqual(wanted))
-                answers.Add(Convert.ToHexStringLower(packet, 8, 6));
+            if (
+                _socket.Receive(packet) >= PacketLength
+                && packet[7] == 2
+                && packet.AsSpan(14, 4).SequenceEqual(addressBytes)
+            )
+                replies.Add(Convert.ToHexStringLower(packet, 8, 6));
         }
-        return answers;
+        return replies;
     }
 
     public void Dispose() => _socket.Dispose();
 
-    private void Send(byte operation, IPAddress from, IPAddress about)
+    private void Send(byte operation, IPAddress sender, IPAddress target)
     {
         byte[] packet =
         [
             .. (ReadOnlySpan<byte>)[0, 1, 8, 0, 6, 4, 0, operation],
             .. _hardware,
-            .. from.GetAddressBytes(),
+            .. sender.GetAddressBytes(),
             .. new byte[6],
-            .. about.GetAddressBytes(),
+            .. target.GetAddressBytes(),
         ];
         try
         {
-            _socket.SendTo(packet, _network);
+            _socket.SendTo(packet, _broadcast);
         }
         catch (SocketException e)
         {
@@ -84,7 +88,7 @@ internal sealed class Arp : IDisposable
     /// <summary>
     /// A sockaddr_ll for all hosts: family, protocol, interface, kind, packet type, length, hardware address.
     /// </summary>
-    private sealed class AllHosts(int index) : EndPoint
+    private sealed class BroadcastEndPoint(int index) : EndPoint
     {
         public override AddressFamily AddressFamily => AddressFamily.Packet;
 

@@ -1,5 +1,5 @@
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
@@ -10,11 +10,11 @@ internal static class ManagedPooler
     /// <summary>Null if Pacemaker runs none.</summary>
     internal static PoolerRecord? Find()
     {
-        PoolerRecord record = new(AgentContext.UsualScratch, ResourceNames.Pooler);
-        return record.Process is { } pid && ProcessGroup.IsAlive(pid) ? record : null;
+        PoolerRecord record = new(AgentContext.DefaultStateDirectory, ResourceNames.Pooler);
+        return record.ProcessId is { } pid && ProcessGroup.IsAlive(pid) ? record : null;
     }
 
     /// <summary>The dcp that listens on this configuration's address is the one that Pacemaker runs.</summary>
-    internal static bool Is(PoolerSettings settings) =>
-        Find() is { } record && record.Socket == Target.SocketPathOf(settings.UnixSocketDir, settings.ListenPort);
+    internal static bool IsManaged(PoolerSettings settings) =>
+        Find() is { } record && record.Socket == Target.GetSocketPath(settings.UnixSocketDir, settings.ListenPort);
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
@@ -12,14 +12,14 @@ namespace Dcp.Cluster.Agents;
 /// <param name="file">The configuration. If it is invalid, a running dcp is still monitored and stopped.</param>
 internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimeProvider clock)
 {
-    private static readonly TimeSpan s_answerLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(1);
 
     // A busy host answers late. If that counted as a failure, dcp would be restarted, and every client disconnected.
-    private static readonly TimeSpan s_monitorLimit = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(50);
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan s_killWait = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_monitorTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(50);
+    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_killTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     internal static string Metadata =>
         AgentMetadata.Write(
@@ -39,8 +39,8 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             ]
         );
 
-    private readonly PoolerRecord _record = PoolerRecord.Of(context);
-    private readonly HostReport _report = new(PoolerRecord.Of(context), clock);
+    private readonly PoolerRecord _record = PoolerRecord.From(context);
+    private readonly HostReporter _reporter = new(PoolerRecord.From(context), clock);
 
     internal async Task<int> StartAsync()
     {
@@ -54,25 +54,28 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             "-c",
             "setsid \"$@\" </dev/null >/dev/null 2>&1 & echo $!",
             "dcp",
-            .. OwnCommand.Words,
+            .. SelfCommand.Arguments,
             "supervise",
             file.Path,
         ];
-        var pid = int.Parse(await Tool.OutputAsync(command).ConfigureAwait(false), CultureInfo.InvariantCulture);
-        Note(pid, config);
-        for (var began = clock.GetTimestamp(); clock.GetElapsedTime(began) < s_startLimit; )
+        var pid = int.Parse(
+            await ExternalTool.GetOutputAsync(command).ConfigureAwait(false),
+            CultureInfo.InvariantCulture
+        );
+        SaveRecord(pid, config);
+        for (var startedAt = clock.GetTimestamp(); clock.GetElapsedTime(startedAt) < s_startTimeout; )
         {
-            if (await AskAsync("SHOW VERSION", s_answerLimit).ConfigureAwait(false) is null)
+            if (await RunCommandAsync("SHOW VERSION", s_responseTimeout).ConfigureAwait(false) is null)
             {
                 _record.IsIncomplete = file.Fault is not null;
-                await _report.TellAsync(file, always: true).ConfigureAwait(false);
+                await _reporter.ReportAsync(file, force: true).ConfigureAwait(false);
                 return OcfCode.Success;
             }
 
             // Its command line cannot tell: that is empty for a moment whenever it executes another program.
             if (!ProcessGroup.HasLeader(pid))
                 return context.Fail(OcfCode.GenericError, "dcp exited during startup; see its log");
-            await Task.Delay(s_poll, clock).ConfigureAwait(false);
+            await Task.Delay(s_pollInterval, clock).ConfigureAwait(false);
         }
 
         return context.Fail(OcfCode.GenericError, "timed out waiting for dcp to start");
@@ -84,35 +87,35 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     /// </summary>
     internal async Task<int> StopAsync()
     {
-        if (Supervisor() is { } pid)
+        if (FindSupervisor() is { } pid)
         {
             // Floating addresses were drained before they moved, so the remaining clients use the host's own address.
-            var isPolite =
-                !_record.IsSilent
-                && await AskAsync("SHUTDOWN WAIT_FOR_SERVERS", s_answerLimit).ConfigureAwait(false) is null
-                && await IsGoneAsync(pid, s_farewell).ConfigureAwait(false);
-            if (!isPolite)
+            var isGraceful =
+                !_record.IsUnresponsive
+                && await RunCommandAsync("SHUTDOWN WAIT_FOR_SERVERS", s_responseTimeout).ConfigureAwait(false) is null
+                && await WaitForExitAsync(pid, s_shutdownTimeout).ConfigureAwait(false);
+            if (!isGraceful)
             {
                 // Kills the whole session, pooler and supervisor, even if they are frozen.
                 ProcessSignal.Send(-pid, ProcessSignal.Kill);
-                if (!await IsGoneAsync(pid, s_killWait).ConfigureAwait(false))
+                if (!await WaitForExitAsync(pid, s_killTimeout).ConfigureAwait(false))
                     return context.Fail(OcfCode.GenericError, $"cannot kill process {pid}");
             }
         }
 
-        _record.Forget();
+        _record.Delete();
         return OcfCode.Success;
     }
 
-    private async Task<bool> IsGoneAsync(int pid, TimeSpan limit)
+    private async Task<bool> WaitForExitAsync(int pid, TimeSpan timeout)
     {
         for (
-            var began = clock.GetTimestamp();
+            var startedAt = clock.GetTimestamp();
             ProcessGroup.IsAlive(pid);
-            await Task.Delay(s_poll, clock).ConfigureAwait(false)
+            await Task.Delay(s_pollInterval, clock).ConfigureAwait(false)
         )
         {
-            if (clock.GetElapsedTime(began) >= limit)
+            if (clock.GetElapsedTime(startedAt) >= timeout)
                 return false;
         }
 
@@ -122,43 +125,43 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     /// <param name="quick">Only check whether it is running.</param>
     internal async Task<int> MonitorAsync(bool quick = false)
     {
-        if (Supervisor() is not { } pid)
+        if (FindSupervisor() is not { } pid)
             return OcfCode.NotRunning;
-        var problem = await ProblemAsync(pid, quick ? s_answerLimit : s_monitorLimit).ConfigureAwait(false);
-        _record.IsSilent = problem is not null;
+        var problem = await FindProblemAsync(pid, quick ? s_responseTimeout : s_monitorTimeout).ConfigureAwait(false);
+        _record.IsUnresponsive = problem is not null;
         if (problem is not null)
             return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");
         // The record could not be written, or was removed. dcp has answered where this configuration says.
-        if (_record.Process is null && file.Config is { } config)
-            Note(pid, config);
+        if (_record.ProcessId is null && file.Config is { } config)
+            SaveRecord(pid, config);
         if (quick)
             return OcfCode.Success;
         await ReloadWhenRepairedAsync().ConfigureAwait(false);
-        await _report.TellAsync(file, always: false).ConfigureAwait(false);
+        await _reporter.ReportAsync(file, force: false).ConfigureAwait(false);
         return OcfCode.Success;
     }
 
     /// <summary>Null if dcp answers. A frozen one is not waited for.</summary>
-    private async Task<string?> ProblemAsync(int pid, TimeSpan limit)
+    private async Task<string?> FindProblemAsync(int pid, TimeSpan timeout)
     {
-        var answer = AskAsync("SHOW VERSION", limit);
-        for (Standstill standstill = new(); !answer.IsCompleted; )
+        var result = RunCommandAsync("SHOW VERSION", timeout);
+        for (HangDetector hangDetector = new(); !result.IsCompleted; )
         {
-            await Task.WhenAny(answer, Task.Delay(Standstill.Interval, clock)).ConfigureAwait(false);
-            if (!answer.IsCompleted && standstill.Look(ProcessGroup.ThreadStates(pid)))
+            await Task.WhenAny(result, Task.Delay(HangDetector.Interval, clock)).ConfigureAwait(false);
+            if (!result.IsCompleted && hangDetector.AddSample(ProcessGroup.ThreadStates(pid)))
                 return "the process is frozen";
         }
 
-        return await answer.ConfigureAwait(false);
+        return await result.ConfigureAwait(false);
     }
 
     internal async Task<int> ReloadAsync() =>
-        await AskAsync("RELOAD", s_startLimit).ConfigureAwait(false) is { } problem
+        await RunCommandAsync("RELOAD", s_startTimeout).ConfigureAwait(false) is { } problem
             ? context.Fail(OcfCode.GenericError, problem)
             : OcfCode.Success;
 
-    private Task<string?> AskAsync(string command, TimeSpan limit) =>
-        PoolerEndPoint.Here(context, file.Config)?.AskAsync(command, limit)
+    private Task<string?> RunCommandAsync(string command, TimeSpan timeout) =>
+        PoolerEndPoint.FindLocal(context, file.Config)?.RunCommandAsync(command, timeout)
         ?? Task.FromResult<string?>("its socket is not in the state file or the configuration");
 
     /// <summary>
@@ -169,7 +172,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         if (file.Fault is { } fault)
         {
             if (!_record.IsIncomplete)
-                context.Say($"VIPs prefer other nodes until this is fixed: {fault}");
+                context.Log($"VIPs prefer other nodes until this is fixed: {fault}");
             _record.IsIncomplete = true;
         }
         else if (_record.IsIncomplete && file.Config is not null)
@@ -178,15 +181,15 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         }
     }
 
-    private void Note(int pid, DcpConfig config)
+    private void SaveRecord(int pid, DcpConfig config)
     {
-        _record.Write(pid, PoolerEndPoint.SocketOf(config));
+        _record.Write(pid, PoolerEndPoint.GetSocketPath(config));
         _record.Port = file.Port;
     }
 
     /// <summary>The process in the record. If that could not be written, the one with the right command line.</summary>
-    private int? Supervisor() =>
-        _record.Process is { } pid
+    private int? FindSupervisor() =>
+        _record.ProcessId is { } pid
             ? IsSupervisor(pid)
                 ? pid
                 : null

@@ -9,35 +9,35 @@ namespace Dcp.Cluster.Agents;
 internal sealed class PoolerEndPoint(string socket)
 {
     /// <summary>Time for a connection to a database. Its host accepts it, however busy the database is.</summary>
-    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Time for the database's answer, for which it has to start a process. If a slow one counted as lost, addresses
     /// would move away from it, and its transactions would be cut.
     /// </summary>
-    private static readonly TimeSpan s_databaseLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_databaseTimeout = TimeSpan.FromSeconds(3);
 
-    internal static string SocketOf(DcpConfig config) =>
-        Target.SocketPathOf(config.Pooler.UnixSocketDir, config.Pooler.ListenPort);
+    internal static string GetSocketPath(DcpConfig config) =>
+        Target.GetSocketPath(config.Pooler.UnixSocketDir, config.Pooler.ListenPort);
 
     /// <summary>
     /// The dcp of this host: a running one listens on the address from its start, whatever the file contains now. Null
     /// if neither is known.
     /// </summary>
-    internal static PoolerEndPoint? Here(AgentContext context, DcpConfig? config) =>
-        (PoolerRecord.AnySocket(context.Scratch) ?? (config is null ? null : SocketOf(config))) is { } path
+    internal static PoolerEndPoint? FindLocal(AgentContext context, DcpConfig? config) =>
+        (PoolerRecord.FindSocket(context.StateDirectory) ?? (config is null ? null : GetSocketPath(config))) is { } path
             ? new PoolerEndPoint(path)
             : null;
 
     /// <summary>Null if dcp has answered; otherwise the reason.</summary>
-    /// <param name="absentWillDo">Null also if dcp is not running.</param>
-    internal async Task<string?> AskAsync(string command, TimeSpan limit, bool absentWillDo = false)
+    /// <param name="ignoreNotRunning">Null also if dcp is not running.</param>
+    internal async Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false)
     {
-        using CancellationTokenSource timer = new(limit);
+        using CancellationTokenSource timer = new(timeout);
         try
         {
             SimpleQuerySettings settings = new(
-                SimpleQuerySettings.SocketOf(socket),
+                SimpleQuerySettings.CreateUnixEndPoint(socket),
                 DcpConfig.ConsoleDatabase,
                 DcpConfig.ConsoleDatabase,
                 null,
@@ -47,7 +47,7 @@ internal sealed class PoolerEndPoint(string socket)
             await client.QueryAsync(command, timer.Token).ConfigureAwait(false);
             return null;
         }
-        catch (SocketException) when (absentWillDo)
+        catch (SocketException) when (ignoreNotRunning)
         {
             return null;
         }
@@ -57,7 +57,7 @@ internal sealed class PoolerEndPoint(string socket)
         }
         catch (OperationCanceledException)
         {
-            return $"no response within {limit.TotalSeconds} s";
+            return $"no response within {timeout.TotalSeconds} s";
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class PoolerEndPoint(string socket)
         var targets = config.Entries.SelectMany(database => database.Targets).Distinct().ToList();
         if (targets.Count == 0)
             return true;
-        var probes = targets.Select(target => AnswersAsync(target, clock)).ToList();
+        var probes = targets.Select(target => ProbeAsync(target, clock)).ToList();
         while (probes.Count > 0)
         {
             var done = await Task.WhenAny(probes).ConfigureAwait(false);
@@ -82,7 +82,7 @@ internal sealed class PoolerEndPoint(string socket)
         return false;
     }
 
-    private static async Task<bool> AnswersAsync(Target target, TimeProvider clock)
+    private static async Task<bool> ProbeAsync(Target target, TimeProvider clock)
     {
         // The length, and the code of an SSLRequest:
         // https://www.postgresql.org/docs/current/protocol-message-formats.html
@@ -95,24 +95,24 @@ internal sealed class PoolerEndPoint(string socket)
             var connecting = target.IsUnix
                 ? connection.ConnectAsync(new UnixDomainSocketEndPoint(target.SocketPath))
                 : connection.ConnectAsync(target.Host, target.Port);
-            await WaitAsync(connecting, s_connectLimit, SelectMode.SelectWrite).ConfigureAwait(false);
+            await WaitAsync(connecting, s_connectTimeout, SelectMode.SelectWrite).ConfigureAwait(false);
             await connection.SendAsync(request).ConfigureAwait(false);
-            // Until the wait is over, the answer stays in the socket, where a late look can see it.
-            var answer = new byte[1];
-            var answering = connection.ReceiveAsync(answer, SocketFlags.Peek);
-            await WaitAsync(answering, s_databaseLimit, SelectMode.SelectRead).ConfigureAwait(false);
-            return await connection.ReceiveAsync(answer).ConfigureAwait(false) == 1;
+            // Until the wait is over, the answer stays in the socket, where a later check can see it.
+            var response = new byte[1];
+            var receiving = connection.ReceiveAsync(response, SocketFlags.Peek);
+            await WaitAsync(receiving, s_databaseTimeout, SelectMode.SelectRead).ConfigureAwait(false);
+            return await connection.ReceiveAsync(response).ConfigureAwait(false) == 1;
 
-            async Task WaitAsync(Task step, TimeSpan limit, SelectMode done)
+            async Task WaitAsync(Task step, TimeSpan timeout, SelectMode done)
             {
                 try
                 {
-                    await step.WaitAsync(limit, clock).ConfigureAwait(false);
+                    await step.WaitAsync(timeout, clock).ConfigureAwait(false);
                 }
                 catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, done))
                 {
                     // The database is not the late one: the kernel has its result, or has not been asked yet.
-                    await step.WaitAsync(limit, clock).ConfigureAwait(false);
+                    await step.WaitAsync(timeout, clock).ConfigureAwait(false);
                 }
             }
         }

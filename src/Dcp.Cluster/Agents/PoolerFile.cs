@@ -73,7 +73,7 @@ internal sealed record PoolerFile
     /// A digest that is equal on hosts with the same configuration: the file, its includes, users and rules. Without
     /// certificates, which differ between hosts. Null if the configuration is invalid.
     /// </summary>
-    internal string? Digest()
+    internal string? ComputeDigest()
     {
         if (Config is not { } config)
             return null;

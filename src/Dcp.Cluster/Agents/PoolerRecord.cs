@@ -7,9 +7,9 @@ namespace Dcp.Cluster.Agents;
 /// on disk may have changed since, or be broken, but this record is sufficient to stop the running dcp and to use its
 /// console. If a stop failed because of a broken configuration, the host would be fenced.
 /// </summary>
-internal sealed class PoolerRecord(string scratch, string name)
+internal sealed class PoolerRecord(string stateDirectory, string name)
 {
-    private const string Silent = "silent";
+    private const string Unresponsive = "silent";
     private const string ConsoleSocket = "socket";
     private const string Database = "database";
     private const string Report = "report";
@@ -17,39 +17,40 @@ internal sealed class PoolerRecord(string scratch, string name)
     private const string Incomplete = "incomplete";
 
     /// <param name="context">A clone has one instance per host, so its number is left out.</param>
-    internal static PoolerRecord Of(AgentContext context) => new(context.Scratch, context.Instance.Split(':')[0]);
+    internal static PoolerRecord From(AgentContext context) =>
+        new(context.StateDirectory, context.Instance.Split(':')[0]);
 
     /// <summary>The process id of the supervisor, which is also that of its group.</summary>
-    internal int? Process =>
+    internal int? ProcessId =>
         int.TryParse(Read("pid"), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? pid : null;
 
     /// <summary>The socket of its console; null if unknown.</summary>
     internal string? Socket => Read(ConsoleSocket);
 
     /// <summary>The last monitor got no answer, so a polite request to end is useless.</summary>
-    internal bool IsSilent
+    internal bool IsUnresponsive
     {
-        get => File.Exists(PathOf(Silent));
-        set => Mark(Silent, value);
+        get => File.Exists(GetPath(Unresponsive));
+        set => WriteFlag(Unresponsive, value);
     }
 
     /// <summary>The last report about the database: 1 or 0, or null if there was none.</summary>
     internal string? DatabaseState
     {
         get => Read(Database);
-        set => Put(Database, value!);
+        set => WriteValue(Database, value!);
     }
 
     /// <summary>The other reports about this host.</summary>
-    internal string? Said
+    internal string? LastReport
     {
         get => Read(Report);
-        set => Put(Report, value!);
+        set => WriteValue(Report, value!);
     }
 
-    /// <summary>The time since <see cref="Said"/> was set. The clock may have been set back since.</summary>
+    /// <summary>The time since <see cref="LastReport"/> was set. The clock may have been set back since.</summary>
     internal TimeSpan ReportAge(TimeProvider clock) =>
-        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(PathOf(Report))).Duration();
+        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(Report))).Duration();
 
     /// <summary>
     /// Files that clients need were missing at the last check, such as the list of users. dcp may have been restarted
@@ -57,8 +58,8 @@ internal sealed class PoolerRecord(string scratch, string name)
     /// </summary>
     internal bool IsIncomplete
     {
-        get => File.Exists(PathOf(Incomplete));
-        set => Mark(Incomplete, value);
+        get => File.Exists(GetPath(Incomplete));
+        set => WriteFlag(Incomplete, value);
     }
 
     /// <summary>
@@ -76,36 +77,37 @@ internal sealed class PoolerRecord(string scratch, string name)
             )
                 ? port
                 : 0;
-        set => Put(ServedPort, value.ToString(CultureInfo.InvariantCulture));
+        set => WriteValue(ServedPort, value.ToString(CultureInfo.InvariantCulture));
     }
 
     internal void Write(int pid, string socket)
     {
-        Put(ConsoleSocket, socket);
-        Put("pid", pid.ToString(CultureInfo.InvariantCulture));
+        WriteValue(ConsoleSocket, socket);
+        WriteValue("pid", pid.ToString(CultureInfo.InvariantCulture));
     }
 
     /// <summary>Removes the record, because dcp is not running any more.</summary>
-    internal void Forget()
+    internal void Delete()
     {
-        foreach (var kind in new[] { "pid", ConsoleSocket, Database, Silent, Report, ServedPort, Incomplete })
-            Mark(kind, false);
+        foreach (var kind in new[] { "pid", ConsoleSocket, Database, Unresponsive, Report, ServedPort, Incomplete })
+            WriteFlag(kind, false);
     }
 
     /// <summary>The console socket of the dcp that was started here; null if there is none.</summary>
-    internal static string? AnySocket(string scratch) =>
-        All(scratch, ConsoleSocket).Select(ReadFile).FirstOrDefault(text => text is not null);
+    internal static string? FindSocket(string stateDirectory) =>
+        FindFiles(stateDirectory, ConsoleSocket).Select(ReadFile).FirstOrDefault(text => text is not null);
 
     /// <summary>The last monitor of a dcp on this host got no answer.</summary>
-    internal static bool AnyIsSilent(string scratch) => All(scratch, Silent).Length > 0;
+    internal static bool IsAnyUnresponsive(string stateDirectory) => FindFiles(stateDirectory, Unresponsive).Length > 0;
 
     /// <summary>At the last check, this host could not reach a database.</summary>
-    internal static bool AnyLostDatabase(string scratch) => All(scratch, Database).Any(file => ReadFile(file) == "0");
+    internal static bool HasAnyLostDatabase(string stateDirectory) =>
+        FindFiles(stateDirectory, Database).Any(file => ReadFile(file) == "0");
 
-    private static string[] All(string scratch, string kind) =>
-        Directory.Exists(scratch) ? Directory.GetFiles(scratch, $"dcp-*.{kind}") : [];
+    private static string[] FindFiles(string stateDirectory, string kind) =>
+        Directory.Exists(stateDirectory) ? Directory.GetFiles(stateDirectory, $"dcp-*.{kind}") : [];
 
-    private string? Read(string kind) => ReadFile(PathOf(kind));
+    private string? Read(string kind) => ReadFile(GetPath(kind));
 
     /// <summary>Null without content. Another agent may remove the file at any time.</summary>
     private static string? ReadFile(string path)
@@ -124,12 +126,12 @@ internal sealed class PoolerRecord(string scratch, string name)
     /// Writes a value, if possible. A full disk only affects the record, not the running dcp. Without a record, the
     /// agent finds dcp in the list of processes.
     /// </summary>
-    private void Put(string kind, string text)
+    private void WriteValue(string kind, string text)
     {
         try
         {
-            Directory.CreateDirectory(scratch);
-            File.WriteAllText(PathOf(kind), text);
+            Directory.CreateDirectory(stateDirectory);
+            File.WriteAllText(GetPath(kind), text);
         }
         catch (IOException)
         {
@@ -137,13 +139,13 @@ internal sealed class PoolerRecord(string scratch, string name)
         }
     }
 
-    private void Mark(string kind, bool isSo)
+    private void WriteFlag(string kind, bool isSet)
     {
-        if (isSo)
-            Put(kind, "");
-        else if (File.Exists(PathOf(kind)))
-            File.Delete(PathOf(kind));
+        if (isSet)
+            WriteValue(kind, "");
+        else if (File.Exists(GetPath(kind)))
+            File.Delete(GetPath(kind));
     }
 
-    private string PathOf(string kind) => Path.Combine(scratch, $"dcp-{name}.{kind}");
+    private string GetPath(string kind) => Path.Combine(stateDirectory, $"dcp-{name}.{kind}");
 }

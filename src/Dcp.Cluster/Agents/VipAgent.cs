@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
@@ -13,13 +13,13 @@ namespace Dcp.Cluster.Agents;
 /// <param name="config">Null if the file is invalid now. The address can still be removed.</param>
 internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProvider clock)
 {
-    private const int Announcements = 3;
+    private const int AnnouncementCount = 3;
     private static readonly TimeSpan s_announceInterval = TimeSpan.FromMilliseconds(40);
 
     // Long enough for a host under full load. An address is useless while its dcp still refuses clients.
-    private static readonly TimeSpan s_acceptLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan s_acceptTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_slack = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_drain = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(10);
 
     internal static string Metadata =>
         AgentMetadata.Write(
@@ -54,29 +54,29 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         );
 
     /// <summary>The reason why the parameters are invalid; null if they are valid.</summary>
-    internal string? Problem()
+    internal string? Validate()
     {
-        if (!IPAddress.TryParse(context.Text("ip"), out var address))
-            return $"ip must be an IPv4 or IPv6 address, not '{context.Text("ip")}'";
-        if (Prefix < 1 || Prefix > Networks.BitsOf(address))
-            return $"cidr_netmask must be from 1 to {Networks.BitsOf(address)}, not '{context.Text("cidr_netmask")}'";
-        return context.Time("drain", s_drain) is null
-            ? $"drain must be a duration such as 10s, not '{context.Text("drain")}'"
+        if (!IPAddress.TryParse(context.GetString("ip"), out var address))
+            return $"ip must be an IPv4 or IPv6 address, not '{context.GetString("ip")}'";
+        if (Prefix < 1 || Prefix > Networks.GetBitCount(address))
+            return $"cidr_netmask must be from 1 to {Networks.GetBitCount(address)}, not '{context.GetString("cidr_netmask")}'";
+        return context.GetDuration("drain", s_drainTimeout) is null
+            ? $"drain must be a duration such as 10s, not '{context.GetString("drain")}'"
             : null;
     }
 
-    private IPAddress Address => IPAddress.Parse(context.Text("ip")!);
+    private IPAddress Address => IPAddress.Parse(context.GetString("ip")!);
 
     private int Prefix =>
-        context.Text("cidr_netmask") is not { } text ? Networks.BitsOf(Address)
+        context.GetString("cidr_netmask") is not { } text ? Networks.GetBitCount(Address)
         : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var prefix) ? prefix
         : 0;
 
     internal async Task<int> StartAsync()
     {
-        if (Holder() is null)
+        if (FindCurrentInterface() is null)
         {
-            if (Device() is not { } device)
+            if (ChooseInterface() is not { } device)
                 return context.Fail(
                     OcfCode.NotInstalled,
                     $"no interface has an address in the subnet of {Address}/{Prefix}; specify one with nic"
@@ -85,21 +85,22 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
             // dcp has to accept clients of the address again before the first one arrives. A dcp that is only starting
             // accepts them anyway.
             if (
-                await AskAsync($"ACCEPT \"{Address}\"", s_acceptLimit, absentWillDo: true).ConfigureAwait(false) is
+                await RunCommandAsync($"ACCEPT \"{Address}\"", s_acceptTimeout, ignoreNotRunning: true)
+                    .ConfigureAwait(false) is
                 { } problem
             )
                 return context.Fail(OcfCode.GenericError, $"dcp is not accepting clients on {Address}: {problem}");
-            var added = await IpAsync("add", device).ConfigureAwait(false);
+            var added = await RunIpAsync("add", device).ConfigureAwait(false);
             if (!added.Ok)
-                return context.Fail(OcfCode.GenericError, added.Complaint);
+                return context.Fail(OcfCode.GenericError, added.ErrorMessage);
         }
 
-        var present = Holder() ?? Device()!;
-        for (var i = 0; i < Announcements; i++)
+        var current = FindCurrentInterface() ?? ChooseInterface()!;
+        for (var i = 0; i < AnnouncementCount; i++)
         {
             if (i > 0)
                 await Task.Delay(s_announceInterval, clock).ConfigureAwait(false);
-            Announcer.Announce(present, Address);
+            AddressAnnouncer.Announce(current, Address);
         }
 
         return OcfCode.Success;
@@ -107,30 +108,32 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     internal async Task<int> StopAsync()
     {
-        if (Holder() is not { } device)
+        if (FindCurrentInterface() is not { } device)
             return OcfCode.Success;
 
         // If no database can be reached, no transaction can end, and waiting would only extend the outage. The same
         // applies to a dcp that did not answer the last monitor. Otherwise the agent waits, because a slow dcp must not
         // lose its transactions.
-        var drain = PoolerRecord.AnyLostDatabase(context.Scratch)
+        var drain = PoolerRecord.HasAnyLostDatabase(context.StateDirectory)
             ? TimeSpan.Zero
-            : context.Time("drain", s_drain)!.Value;
-        if (!PoolerRecord.AnyIsSilent(context.Scratch))
-            await AskAsync($"DRAIN \"{Address} {(long)drain.TotalMilliseconds}\"", drain + s_slack)
+            : context.GetDuration("drain", s_drainTimeout)!.Value;
+        if (!PoolerRecord.IsAnyUnresponsive(context.StateDirectory))
+            await RunCommandAsync($"DRAIN \"{Address} {(long)drain.TotalMilliseconds}\"", drain + s_slack)
                 .ConfigureAwait(false);
-        var removed = await IpAsync("del", device).ConfigureAwait(false);
-        return removed.Ok || Holder() is null ? OcfCode.Success : context.Fail(OcfCode.GenericError, removed.Complaint);
+        var removed = await RunIpAsync("del", device).ConfigureAwait(false);
+        return removed.Ok || FindCurrentInterface() is null
+            ? OcfCode.Success
+            : context.Fail(OcfCode.GenericError, removed.ErrorMessage);
     }
 
-    internal int Monitor() => Holder() is null ? OcfCode.NotRunning : OcfCode.Success;
+    internal int Monitor() => FindCurrentInterface() is null ? OcfCode.NotRunning : OcfCode.Success;
 
     /// <summary>Null if dcp has run the command; otherwise the reason.</summary>
-    private Task<string?> AskAsync(string command, TimeSpan limit, bool absentWillDo = false) =>
-        PoolerEndPoint.Here(context, config)?.AskAsync(command, limit, absentWillDo)
+    private Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false) =>
+        PoolerEndPoint.FindLocal(context, config)?.RunCommandAsync(command, timeout, ignoreNotRunning)
         ?? Task.FromResult<string?>("dcp was never started on this node");
 
-    private Task<ToolResult> IpAsync(string verb, string device)
+    private Task<ToolResult> RunIpAsync(string verb, string device)
     {
         List<string> command = ["ip", "address", verb, $"{Address}/{Prefix}", "dev", device];
 
@@ -139,11 +142,11 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         // address is not the first one in its network.
         if (verb == "add" && Address.AddressFamily == AddressFamily.InterNetworkV6)
             command.AddRange(["nodad", "preferred_lft", "0"]);
-        return Tool.RunAsync(command, Tool.DefaultLimit);
+        return ExternalTool.RunAsync(command, ExternalTool.DefaultTimeout);
     }
 
     /// <summary>The interface that has the address; null if there is none.</summary>
-    private string? Holder() => Networks.InterfaceWith(found => found.Address.Equals(Address));
+    private string? FindCurrentInterface() => Networks.FindInterface(found => found.Address.Equals(Address));
 
-    private string? Device() => context.Text("nic") ?? Networks.InterfaceIn(Address);
+    private string? ChooseInterface() => context.GetString("nic") ?? Networks.FindInterfaceInNetwork(Address);
 }

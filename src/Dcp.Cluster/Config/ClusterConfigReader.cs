@@ -12,14 +12,14 @@ namespace Dcp.Cluster.Config;
 /// <summary>Turns the entries of [cluster] into a <see cref="ClusterConfig"/>, or reports all their problems.</summary>
 internal sealed class ClusterConfigReader
 {
-    private const int MostNodes = 16;
+    private const int MaxNodes = 16;
 
     /// <summary>The longest host name in Linux.</summary>
-    private const int LongestName = 64;
+    private const int MaxNameLength = 64;
     private const int DefaultDrain = 10;
     private const string None = "none";
     private const string ByWatchdog = "watchdog";
-    private const int ShortestWatchdog = 5;
+    private const int MinWatchdogSeconds = 5;
 
     private readonly ProblemList _problems = new();
     private readonly List<ClusterNode> _nodes = [];
@@ -56,7 +56,7 @@ internal sealed class ClusterConfigReader
         {
             case ["name"]:
                 if (entry.Value.Length is 0 or > 32 || entry.Value.Any(c => !char.IsAsciiLetterOrDigit(c) && c != '-'))
-                    Wrong("name must be 1 to 32 letters, digits or hyphens");
+                    AddError("name must be 1 to 32 letters, digits or hyphens");
                 _name = entry.Value;
                 break;
             case ["node", var node]:
@@ -74,7 +74,7 @@ internal sealed class ClusterConfigReader
                 else if (entry.Value == ByWatchdog)
                     _hasWatchdog = true;
                 else
-                    Wrong(
+                    AddError(
                         "fence must be none or watchdog; for a fence device, write 'fence NODE = agent key=value ...'"
                     );
                 break;
@@ -85,28 +85,28 @@ internal sealed class ClusterConfigReader
                 ApplyQuorumDevice(entry.Value);
                 break;
             case ["token"]:
-                if (Milliseconds(entry.Value) is { } token and >= CorosyncTiming.LeastToken and <= 60_000)
+                if (ParseMilliseconds(entry.Value) is { } token and >= CorosyncTiming.MinToken and <= 60_000)
                     _token = token;
                 else
-                    Wrong($"token must be from {CorosyncTiming.LeastToken}ms to 60s, not '{entry.Value}'");
+                    AddError($"token must be from {CorosyncTiming.MinToken}ms to 60s, not '{entry.Value}'");
                 break;
             case ["hosts"]:
                 if (HostKind.All.FirstOrDefault(kind => kind.Name == entry.Value) is { } found)
                     _kind = found;
                 else
-                    Wrong(
+                    AddError(
                         $"hosts must be one of {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, "
                             + $"not '{entry.Value}'"
                     );
                 break;
             case ["drain"]:
-                if (Milliseconds(entry.Value) is { } drain and <= 600_000)
+                if (ParseMilliseconds(entry.Value) is { } drain and <= 600_000)
                     _drain = drain / 1000;
                 else
-                    Wrong($"drain must be a duration such as 10s, not '{entry.Value}'");
+                    AddError($"drain must be a duration such as 10s, not '{entry.Value}'");
                 break;
             default:
-                Wrong(
+                AddError(
                     $"unknown setting '{entry.Name}' in [cluster]; valid settings are name, node NAME, vip, "
                         + "fence NODE, fence, qnetd, hosts, token, drain"
                 );
@@ -118,13 +118,15 @@ internal sealed class ClusterConfigReader
     {
         // The name is used in corosync.conf, in Pacemaker's configuration and in commands.
         if (
-            name.Length is 0 or > LongestName
+            name.Length is 0 or > MaxNameLength
             || name.Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('-' or '.' or '_'))
         )
-            Wrong($"node {CheckResult.OneLine(name)}: the name must be a host name (letters, digits, dots, hyphens)");
+            AddError(
+                $"node {CheckResult.ToSingleLine(name)}: the name must be a host name (letters, digits, dots, hyphens)"
+            );
         _lines++;
         if (_nodes.Any(node => node.Name == name))
-            Wrong($"node {name} is listed twice");
+            AddError($"node {name} is listed twice");
 
         // The entry of a removed host. The ones after it keep their numbers, which identify them in Corosync.
         if (value == None)
@@ -135,13 +137,13 @@ internal sealed class ClusterConfigReader
             if (IPAddress.TryParse(word, out var address))
                 addresses.Add(address);
             else
-                Wrong($"node {name}: '{word}' is not an IP address");
+                AddError($"node {name}: '{word}' is not an IP address");
         }
 
         if (addresses.Count is 0 or > 2)
-            Wrong($"node {name} needs one address, or two for redundant links");
+            AddError($"node {name} needs one address, or two for redundant links");
         foreach (var address in addresses.Where(address => _nodes.Any(node => node.Addresses.Contains(address))))
-            Wrong($"node {name}: {address} belongs to another node");
+            AddError($"node {name}: {address} belongs to another node");
         _nodes.Add(new ClusterNode(name, _lines, addresses));
     }
 
@@ -155,10 +157,10 @@ internal sealed class ClusterConfigReader
             || address.IsIPv6LinkLocal
             || !int.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var prefix)
             || prefix < 1
-            || prefix > Networks.BitsOf(address)
+            || prefix > Networks.GetBitCount(address)
         )
         {
-            Wrong(
+            AddError(
                 "vip must be ADDRESS/PREFIX with an optional interface, such as 10.0.0.250/24 or "
                     + $"2001:db8::250/64 eth0, not '{value}'"
             );
@@ -166,12 +168,12 @@ internal sealed class ClusterConfigReader
         }
 
         if (_vips.Any(vip => vip.Address.Equals(address)))
-            Wrong($"vip {address} is listed twice");
+            AddError($"vip {address} is listed twice");
         if (
             words.ElementAtOrDefault(1) is { } device
             && device.Any(c => !char.IsAsciiLetterOrDigit(c) && !"-._:@".Contains(c))
         )
-            Wrong($"vip {address}: '{CheckResult.OneLine(device)}' is not a valid interface name");
+            AddError($"vip {address}: '{CheckResult.ToSingleLine(device)}' is not a valid interface name");
         _vips.Add(new Vip(address, prefix, words.ElementAtOrDefault(1)));
     }
 
@@ -179,13 +181,13 @@ internal sealed class ClusterConfigReader
     {
         var end = value.IndexOf(' ', StringComparison.Ordinal);
         var agent = end < 0 ? value : value[..end];
-        var pairs = PairReader.Read(end < 0 ? "" : value[end..], out var wrong);
-        if (wrong is not null)
-            Wrong($"fence {node}: {wrong}");
+        var pairs = PairReader.Read(end < 0 ? "" : value[end..], out var error);
+        if (error is not null)
+            AddError($"fence {node}: {error}");
         if (!agent.StartsWith("fence_", StringComparison.Ordinal) || agent.Contains('/', StringComparison.Ordinal))
-            Wrong($"fence {node}: the agent name must begin with fence_ and contain no slash, not '{agent}'");
+            AddError($"fence {node}: the agent name must begin with fence_ and contain no slash, not '{agent}'");
         if (_fencing.Any(entry => entry.Device.Node == node))
-            Wrong($"fence {node} is listed twice");
+            AddError($"fence {node} is listed twice");
         _fencing.Add((new FenceDevice(node, agent, pairs), at));
     }
 
@@ -193,7 +195,7 @@ internal sealed class ClusterConfigReader
     {
         var words = value.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words is not ([_] or [_, "tls"]) || Uri.CheckHostName(words[0]) == UriHostNameType.Unknown)
-            Wrong($"qnetd must be the address of a corosync-qnetd host, optionally followed by tls, not '{value}'");
+            AddError($"qnetd must be the address of a corosync-qnetd host, optionally followed by tls, not '{value}'");
         else
             _quorumDevice = (words[0], words.Length > 1);
     }
@@ -203,14 +205,16 @@ internal sealed class ClusterConfigReader
         if (_quorumDevice is { } device)
         {
             if (_nodes.Count % 2 != 0)
-                Wrong($"qnetd requires an even number of nodes; {_nodes.Count} nodes cannot split into equal halves");
+                AddError(
+                    $"qnetd requires an even number of nodes; {_nodes.Count} nodes cannot split into equal halves"
+                );
             if (
                 _nodes.Any(node => node.Name == device.Host || node.Addresses.Any(own => own.ToString() == device.Host))
             )
-                Wrong($"qnetd {device.Host} is a cluster node; the quorum device must be outside the cluster");
+                AddError($"qnetd {device.Host} is a cluster node; the quorum device must be outside the cluster");
         }
         else if (_hasWatchdog && _nodes.Count == 2)
-            Wrong(
+            AddError(
                 "fence = watchdog with two nodes requires a quorum device ('qnetd = ADDRESS'); otherwise both "
                     + "nodes or neither would self-fence when they lose contact"
             );
@@ -221,38 +225,38 @@ internal sealed class ClusterConfigReader
         if (_problems.HasErrors)
             return;
         if (_name is null)
-            Wrong("[cluster] has no name");
-        if (_nodes.Count is < 2 or > MostNodes)
-            Wrong($"a cluster needs 2 to {MostNodes} nodes ('node NAME = ADDRESS'), not {_nodes.Count}");
+            AddError("[cluster] has no name");
+        if (_nodes.Count is < 2 or > MaxNodes)
+            AddError($"a cluster needs 2 to {MaxNodes} nodes ('node NAME = ADDRESS'), not {_nodes.Count}");
         if (_nodes.Select(node => node.Addresses.Count).Distinct().Count() > 1)
-            Wrong("all nodes must have the same number of addresses");
+            AddError("all nodes must have the same number of addresses");
         foreach (var vip in _vips)
         {
             if (_nodes.Any(node => node.Addresses.Contains(vip.Address)))
-                Wrong($"vip {vip.Address} is the address of a node");
-            var isNear = _nodes.All(node =>
-                node.Addresses.Any(address => Networks.IsIn(vip.Address, address, vip.Prefix))
+                AddError($"vip {vip.Address} is the address of a node");
+            var isInNodeNetwork = _nodes.All(node =>
+                node.Addresses.Any(address => Networks.IsInNetwork(vip.Address, address, vip.Prefix))
             );
-            if (!isNear && vip.Interface is null)
-                Wrong(
+            if (!isInNodeNetwork && vip.Interface is null)
+                AddError(
                     $"vip {vip.Address}/{vip.Prefix}: not every node has an address in this subnet; if that is "
                         + "intended, add the interface name after the address"
                 );
         }
 
         if (_vips.Count == 0 && !_withoutVips)
-            Wrong(
+            AddError(
                 "[cluster] has no vip; add 'vip = ADDRESS/PREFIX', or 'vip = none' if something else moves the "
                     + "address, as in a cloud"
             );
         if (_vips.Count > 0 && _withoutVips)
-            Wrong("vip = none cannot be combined with other vip lines");
+            AddError("vip = none cannot be combined with other vip lines");
         foreach (var (device, at) in _fencing.Where(entry => _nodes.All(node => node.Name != entry.Device.Node)))
             _problems.Error(at, $"fence {device.Node}: there is no such node");
         if (_withoutFencing && (_fencing.Count > 0 || _hasWatchdog))
-            Wrong("fence = none cannot be combined with other fence lines");
+            AddError("fence = none cannot be combined with other fence lines");
         if (_hasWatchdog && _fencing.Count > 0)
-            Wrong("fence = watchdog cannot be combined with fence devices; the devices are sufficient");
+            AddError("fence = watchdog cannot be combined with fence devices; the devices are sufficient");
         CheckQuorumDevice();
         foreach (
             var node in _nodes.Where(node =>
@@ -260,7 +264,7 @@ internal sealed class ClusterConfigReader
             )
         )
         {
-            Wrong(
+            AddError(
                 $"node {node.Name} has no fence device ('fence {node.Name} = fence_ipmilan ip=... username=... "
                     + "password=...'). Without fencing, two nodes can hold the same VIP. "
                     + "Use 'fence = watchdog' for self-fencing, or 'fence = none' to accept the risk"
@@ -272,11 +276,11 @@ internal sealed class ClusterConfigReader
     {
         var token = _token ?? _kind.Token;
         var device = _quorumDevice is { } given
-            ? new QuorumDevice(given.Host, given.HasTls, Math.Max(QuorumDevice.ShortestTimeout, token))
+            ? new QuorumDevice(given.Host, given.HasTls, Math.Max(QuorumDevice.MinTimeout, token))
             : null;
 
         // The watchdog must not reset a host that has only paused, or that waits for the quorum device.
-        var watchdog = Math.Max(ShortestWatchdog, Math.Max(token * 3 / 2, (device?.SyncTimeout ?? 0) * 4 / 3) / 1000);
+        var watchdog = Math.Max(MinWatchdogSeconds, Math.Max(token * 3 / 2, (device?.SyncTimeout ?? 0) * 4 / 3) / 1000);
         return new ClusterConfig
         {
             QuorumDevice = device,
@@ -292,10 +296,10 @@ internal sealed class ClusterConfigReader
         };
     }
 
-    private void Wrong(string text) => _problems.Error(_at, text);
+    private void AddError(string text) => _problems.Error(_at, text);
 
     /// <summary>A number without a unit is in milliseconds, as in Corosync.</summary>
-    private static int? Milliseconds(string text)
+    private static int? ParseMilliseconds(string text)
     {
         var (digits, factor) =
             text.EndsWith("ms", StringComparison.Ordinal) ? (text[..^2], 1)

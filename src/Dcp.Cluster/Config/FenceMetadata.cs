@@ -1,7 +1,7 @@
 using System.Xml;
 using System.Xml.Linq;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Config;
 
@@ -12,7 +12,7 @@ internal static class FenceMetadata
     private const string PacemakerPrefix = "pcmk_";
 
     // Pacemaker passes the name or plug of the host to the agent.
-    private static readonly string[] s_given = ["action", "plug", "port", "nodename"];
+    private static readonly string[] s_suppliedParameters = ["action", "plug", "port", "nodename"];
 
     /// <exception cref="ClusterInputException">A parameter is unknown, or a required one is missing.</exception>
     /// <exception cref="ClusterException">The agent is not installed here, or has no metadata.</exception>
@@ -24,15 +24,17 @@ internal static class FenceMetadata
                 $"fence {device.Node}: cannot check the parameters because {path} is not installed "
                     + "(package fence-agents)"
             );
-        var result = await Tool.RunAsync([path, "-o", "metadata"], Tool.DefaultLimit).ConfigureAwait(false);
+        var result = await ExternalTool
+            .RunAsync([path, "-o", "metadata"], ExternalTool.DefaultTimeout)
+            .ConfigureAwait(false);
         if (!result.Ok)
-            throw new ClusterException($"cannot get the metadata of {device.Agent}: {result.Complaint}");
-        if (Problem(device, result.Output) is { } problem)
+            throw new ClusterException($"cannot get the metadata of {device.Agent}: {result.ErrorMessage}");
+        if (Validate(device, result.Output) is { } problem)
             throw new ClusterInputException($"fence {device.Node}: {problem}");
     }
 
     /// <summary>The reason why the agent with this metadata cannot use the device; null if it can.</summary>
-    internal static string? Problem(FenceDevice device, string metadata)
+    internal static string? Validate(FenceDevice device, string metadata)
     {
         List<XElement> parameters;
         try
@@ -51,7 +53,7 @@ internal static class FenceMetadata
                 return $"{device.Agent} has no parameter '{key}'; valid parameters: {string.Join(", ", known.Order())}";
         }
 
-        var given = device.Parameters.Select(pair => pair.Key).Concat(s_given).ToHashSet();
+        var given = device.Parameters.Select(pair => pair.Key).Concat(s_suppliedParameters).ToHashSet();
         var missing = parameters
             .Where(parameter =>
                 (string?)parameter.Attribute("required") == "1"

@@ -9,7 +9,7 @@ internal static class CorosyncConf
     internal const string LogDirectory = "/var/log/corosync";
 
     /// <summary>One of two hosts can continue alone, because it has fenced the other, but never starts alone.</summary>
-    private const string TwoHosts = """
+    private const string TwoNodeOptions = """
             two_node: 1
             wait_for_all: 1
 
@@ -37,7 +37,7 @@ internal static class CorosyncConf
                 provider: corosync_votequorum
             {{(
                 device is not null ? Write(device)
-                : nodes.Count == 2 ? TwoHosts
+                : nodes.Count == 2 ? TwoNodeOptions
                 : ""
             )}}}
             nodelist {

@@ -7,17 +7,17 @@ namespace Dcp.Cluster.Corosync;
 internal sealed record CorosyncTiming(int Token, int Consensus)
 {
     /// <summary>With a lower value, a busy host that answers late would count as lost.</summary>
-    internal const int LeastToken = 300;
+    internal const int MinToken = 300;
 
     /// <summary>Longest time from a host's last message until it counts as lost.</summary>
-    internal TimeSpan Detection => TimeSpan.FromMilliseconds(Token + Consensus);
+    internal TimeSpan DetectionTime => TimeSpan.FromMilliseconds(Token + Consensus);
 
     // With two hosts, the consensus need not be above the token (corosync.conf's manual), because the remaining one has
     // no other to agree with. It has to be above the join timeout of 50 ms.
     internal static CorosyncTiming For(int nodes, int token)
     {
-        if (token < LeastToken)
-            throw new ClusterInputException($"token must be at least {LeastToken} ms, not {token}");
+        if (token < MinToken)
+            throw new ClusterInputException($"token must be at least {MinToken} ms, not {token}");
         return new CorosyncTiming(token, nodes == 2 ? Math.Max(200, token * 2 / 5) : token * 6 / 5);
     }
 }

@@ -10,7 +10,7 @@ namespace Dcp.Cluster.Corosync;
 /// 10.</param>
 internal sealed record QuorumDevice(string Host, bool HasTls, int Timeout)
 {
-    internal const int ShortestTimeout = 3000;
+    internal const int MinTimeout = 3000;
 
     /// <summary>Time for which Corosync waits for its vote after a change of members.</summary>
     internal int SyncTimeout => 3 * Timeout;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Xml.Linq;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Pacemaker;
 
@@ -16,35 +16,35 @@ internal static class Cib
     // all hosts lacked the same thing, the address would be on none.
     private const string ServesScore = "20000";
     private const string DatabaseScore = "10000";
-    private const string StayScore = "100";
+    private const string StickinessScore = "100";
     private const string SpreadScore = "-50";
 
     /// <summary>
     /// All values that versions of dcp have written for each option. Any other value was set by an administrator.
     /// Options that are missing here follow from [cluster] alone.
     /// </summary>
-    private static readonly Dictionary<string, string[]> s_ownValues = new()
+    private static readonly Dictionary<string, string[]> s_managedValues = new()
     {
         ["no-quorum-policy"] = ["stop"],
         ["dc-deadtime"] = ["1s", "200ms"],
         ["cluster-recheck-interval"] = ["60s"],
         ["stonith-timeout"] = ["20s", .. HostKind.All.Select(kind => $"{kind.FencingSeconds}s")],
-        ["resource-stickiness"] = [StayScore],
+        ["resource-stickiness"] = [StickinessScore],
         ["migration-threshold"] = ["3"],
         ["failure-timeout"] = ["60s"],
     };
 
-    internal static bool IsOwnValue(string option, string value) =>
-        !s_ownValues.TryGetValue(option, out var values) || values.Contains(value);
+    internal static bool IsManagedValue(string option, string value) =>
+        !s_managedValues.TryGetValue(option, out var values) || values.Contains(value);
 
     private static readonly (string, string)[] s_defaults =
     [
-        ("resource-stickiness", StayScore),
+        ("resource-stickiness", StickinessScore),
         ("migration-threshold", "3"),
         ("failure-timeout", "60s"),
     ];
 
-    private static readonly string[] s_fencingLimits = ["pcmk_reboot_timeout", "pcmk_off_timeout"];
+    private static readonly string[] s_fencingTimeouts = ["pcmk_reboot_timeout", "pcmk_off_timeout"];
 
     /// <summary>Pacemaker ends at once if this option is set and SBD is not running.</summary>
     internal const string WatchdogOption = "stonith-watchdog-timeout";
@@ -96,7 +96,7 @@ internal static class Cib
     }
 
     /// <summary>The value from <see cref="Options"/>; null if there is none.</summary>
-    internal static int? WatchdogSecondsOf(XElement cib) =>
+    internal static int? ReadWatchdogSeconds(XElement cib) =>
         cib.Descendants("nvpair").FirstOrDefault(pair => (string?)pair.Attribute("name") == WatchdogOption) is { } pair
             ? int.Parse(pair.Attribute("value")!.Value.TrimEnd('s'), CultureInfo.InvariantCulture) / 2
             : null;
@@ -159,10 +159,10 @@ internal static class Cib
             ("pcmk_host_check", "static-list"),
         ];
         // Pacemaker 2.1 would add the host's name as "port", an older name of "plug", and the agent might use either.
-        if (IsGiven("plug") && !IsGiven(HostArgument))
+        if (IsSet("plug") && !IsSet(HostArgument))
             parameters.Add((HostArgument, "plug"));
         // Time for which Pacemaker waits for the agent. By default, the limit for any other command would apply.
-        parameters.AddRange(s_fencingLimits.Where(limit => !IsGiven(limit)).Select(limit => (limit, $"{seconds}s")));
+        parameters.AddRange(s_fencingTimeouts.Where(limit => !IsSet(limit)).Select(limit => (limit, $"{seconds}s")));
         return Markup.Element(
             $"""
             <primitive id="{name}" class="stonith" type="{device.Agent}">
@@ -172,7 +172,7 @@ internal static class Cib
             """
         );
 
-        bool IsGiven(string parameter) => device.Parameters.Any(pair => pair.Key == parameter);
+        bool IsSet(string parameter) => device.Parameters.Any(pair => pair.Key == parameter);
     }
 
     private static XElement Primitive(
@@ -201,11 +201,11 @@ internal static class Cib
     private static XElement Constraints(ClusterModel model) =>
         new(
             "constraints",
-            model.Vips.SelectMany((_, index) => ConstraintsOf(index, model.Port)),
-            model.Fencing.Select(device => KeepOff(ResourceNames.Fence(device.Node), device.Node))
+            model.Vips.SelectMany((_, index) => VipConstraints(index, model.Port)),
+            model.Fencing.Select(device => BanConstraint(ResourceNames.Fence(device.Node), device.Node))
         );
 
-    private static IEnumerable<XElement> ConstraintsOf(int index, int port)
+    private static IEnumerable<XElement> VipConstraints(int index, int port)
     {
         var name = ResourceNames.Vip(index);
         // The order is optional: it only matters if both start or stop at the same time. A mandatory one would restart
@@ -248,10 +248,10 @@ internal static class Cib
     }
 
     /// <summary>A host does not fence itself, because it may be the faulty one.</summary>
-    private static XElement KeepOff(string device, string node) =>
+    private static XElement BanConstraint(string device, string node) =>
         Markup.Element(
             $"""
-            <rsc_location id="{ResourceNames.Elsewhere(device)}" rsc="{device}" node="{node}" score="-INFINITY"/>
+            <rsc_location id="{ResourceNames.BanConstraint(device)}" rsc="{device}" node="{node}" score="-INFINITY"/>
             """
         );
 

@@ -1,6 +1,6 @@
 using System.Xml;
 using System.Xml.Linq;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Pacemaker;
 
@@ -26,15 +26,15 @@ internal sealed record ClusterView
     public IReadOnlyList<FailureView> Failures { get; init; } = [];
 
     /// <summary>The result of the latest attempt to fence each host.</summary>
-    public IReadOnlyDictionary<string, string> Fencings { get; init; } = new Dictionary<string, string>();
+    public IReadOnlyDictionary<string, string> FencingResults { get; init; } = new Dictionary<string, string>();
 
-    internal bool LastFencingFailed(string node) => Fencings.GetValueOrDefault(node) == "failed";
+    internal bool LastFencingFailed(string node) => FencingResults.GetValueOrDefault(node) == "failed";
 
     /// <summary>The host that runs a resource; null if there is none or the resource is changing.</summary>
-    internal string? HostOf(string resource) =>
+    internal string? FindHost(string resource) =>
         Resources.FirstOrDefault(found => found.Name == resource && found is { Active: true, IsSettled: true })?.Node;
 
-    internal IReadOnlyList<string> AddressesOf(string node) =>
+    internal IReadOnlyList<string> GetAddresses(string node) =>
         [
             .. from found in Resources
             where found is { IsVip: true, Active: true } && found.Node == node
@@ -49,7 +49,9 @@ internal sealed record ClusterView
         try
         {
             return Parse(
-                await Tool.OutputAsync([Program, "--output-as=xml", "-A", "-1"], cancellation).ConfigureAwait(false)
+                await ExternalTool
+                    .GetOutputAsync([Program, "--output-as=xml", "-A", "-1"], cancellation)
+                    .ConfigureAwait(false)
             );
         }
         catch (ClusterException)
@@ -69,21 +71,21 @@ internal sealed record ClusterView
             var attributes = root.Element("node_attributes")?.Elements("node").ToList() ?? [];
             return new ClusterView
             {
-                Quorum = Flag(dc, "with_quorum"),
-                Coordinator = Flag(dc, "present") ? (string?)dc!.Attribute("name") : null,
-                Maintenance = Flag(options, "maintenance-mode"),
+                Quorum = GetFlag(dc, "with_quorum"),
+                Coordinator = GetFlag(dc, "present") ? (string?)dc!.Attribute("name") : null,
+                Maintenance = GetFlag(options, "maintenance-mode"),
                 // The name since Pacemaker 3.0.2, and the earlier one.
-                Fencing = Flag(options, "fencing-enabled") || Flag(options, "stonith-enabled"),
-                Nodes = [.. root.Elements("nodes").Elements("node").Select(node => Node(node, attributes))],
-                Resources = [.. root.Elements("resources").Descendants("resource").Select(Resource)],
-                Failures = [.. root.Elements("failures").Elements("failure").Select(Failure)],
-                Fencings = root.Elements("fence_history")
+                Fencing = GetFlag(options, "fencing-enabled") || GetFlag(options, "stonith-enabled"),
+                Nodes = [.. root.Elements("nodes").Elements("node").Select(node => ParseNode(node, attributes))],
+                Resources = [.. root.Elements("resources").Descendants("resource").Select(ParseResource)],
+                Failures = [.. root.Elements("failures").Elements("failure").Select(ParseFailure)],
+                FencingResults = root.Elements("fence_history")
                     .Elements("fence_event")
                     .Where(entry => entry.Attribute("completed") is not null)
                     .GroupBy(entry => (string?)entry.Attribute("target") ?? "")
                     .ToDictionary(
                         entries => entries.Key,
-                        entries => (string?)entries.MaxBy(Completed)!.Attribute("status") ?? ""
+                        entries => (string?)entries.MaxBy(GetCompletedTime)!.Attribute("status") ?? ""
                     ),
             };
         }
@@ -93,24 +95,35 @@ internal sealed record ClusterView
         }
     }
 
-    private static NodeView Node(XElement node, List<XElement> attributes)
+    private static NodeView ParseNode(XElement node, List<XElement> attributes)
     {
         var name = (string?)node.Attribute("name") ?? "";
-        var own = attributes.Where(entry => (string?)entry.Attribute("name") == name).Elements("attribute").ToList();
-        return new NodeView(name, Flag(node, "online"), Flag(node, "unclean"), Value(ResourceNames.DatabaseAttribute))
+        var nodeAttributes = attributes
+            .Where(entry => (string?)entry.Attribute("name") == name)
+            .Elements("attribute")
+            .ToList();
+        return new NodeView(
+            name,
+            GetFlag(node, "online"),
+            GetFlag(node, "unclean"),
+            Value(ResourceNames.DatabaseAttribute)
+        )
         {
             Port = Value(ResourceNames.PortAttribute),
-            Files = Value(ResourceNames.FilesAttribute),
-            IsStarting = Flag(node, "pending"),
-            IsStandby = Flag(node, "standby"),
+            ConfigDigest = Value(ResourceNames.FilesAttribute),
+            IsStarting = GetFlag(node, "pending"),
+            IsStandby = GetFlag(node, "standby"),
         };
 
         string? Value(string attribute) =>
-            (string?)own.FirstOrDefault(entry => (string?)entry.Attribute("name") == attribute)?.Attribute("value");
+            (string?)
+                nodeAttributes
+                    .FirstOrDefault(entry => (string?)entry.Attribute("name") == attribute)
+                    ?.Attribute("value");
     }
 
     /// <summary>Reads a failure. Its key consists of the resource's name, the task and the interval.</summary>
-    private static FailureView Failure(XElement failure)
+    private static FailureView ParseFailure(XElement failure)
     {
         var task = (string?)failure.Attribute("task") ?? "";
         var key = (string?)failure.Attribute("op_key") ?? "";
@@ -125,14 +138,14 @@ internal sealed record ClusterView
     }
 
     /// <summary>The time, in a format that sorts correctly as text.</summary>
-    private static string Completed(XElement fencing) => (string?)fencing.Attribute("completed") ?? "";
+    private static string GetCompletedTime(XElement fencing) => (string?)fencing.Attribute("completed") ?? "";
 
-    private static ResourceView Resource(XElement resource) =>
+    private static ResourceView ParseResource(XElement resource) =>
         new(
             (string?)resource.Attribute("id") ?? "",
             (string?)resource.Element("node")?.Attribute("name"),
-            Flag(resource, "active"),
-            Flag(resource, "failed"),
+            GetFlag(resource, "active"),
+            GetFlag(resource, "failed"),
             // The role shows a change: Starting, Stopping. A pending monitor is separate.
             (string?)resource.Attribute("role")
                 is { } role
@@ -142,11 +155,11 @@ internal sealed record ClusterView
         )
         {
             IsDisabled = (string?)resource.Attribute("target_role") == "Stopped",
-            IsFencing = Agent(resource).StartsWith("stonith:", StringComparison.Ordinal),
-            IsVip = Agent(resource) == $"ocf:{ResourceNames.Provider}:vip",
+            IsFencing = GetAgent(resource).StartsWith("stonith:", StringComparison.Ordinal),
+            IsVip = GetAgent(resource) == $"ocf:{ResourceNames.Provider}:vip",
         };
 
-    private static string Agent(XElement resource) => (string?)resource.Attribute("resource_agent") ?? "";
+    private static string GetAgent(XElement resource) => (string?)resource.Attribute("resource_agent") ?? "";
 
-    private static bool Flag(XElement? element, string name) => (string?)element?.Attribute(name) == "true";
+    private static bool GetFlag(XElement? element, string name) => (string?)element?.Attribute(name) == "true";
 }

@@ -18,7 +18,7 @@ internal sealed record NodeView(string Name, bool Online, bool Unclean, string? 
     internal string? Port { get; init; }
 
     /// <summary>A digest that is equal on hosts whose dcp has the same files.</summary>
-    internal string? Files { get; init; }
+    internal string? ConfigDigest { get; init; }
 
     /// <summary>The host is in the cluster, but not accepted by Pacemaker yet.</summary>
     internal bool IsStarting { get; init; }

@@ -10,15 +10,15 @@ namespace Dcp.Cluster.Pacemaker;
 internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : IClusterManager
 {
     /// <summary>Null without [cluster].</summary>
-    internal static PacemakerManager? Of(DcpConfig config) =>
+    internal static PacemakerManager? From(DcpConfig config) =>
         config.ClusterNodes.Count > 0 && ClusterConfigReader.Read(config).Config is { } cluster
             ? new PacemakerManager([.. cluster.Vips.Select(vip => vip.Address)])
             : null;
 
-    public async Task<ClusterHoldings?> AskAsync(CancellationToken cancellation) =>
-        await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? Of(view) : null;
+    public async Task<ClusterManagerState?> QueryAsync(CancellationToken cancellation) =>
+        await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : null;
 
-    internal ClusterHoldings Of(ClusterView view) =>
+    internal ClusterManagerState From(ClusterView view) =>
         new(
             view.Coordinator,
             view.Quorum,
@@ -33,17 +33,17 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
                     node.ReachesDatabase
                 )),
             ],
-            [.. addresses.Select((address, i) => Address(view, ResourceNames.Vip(i), address.ToString()))]
+            [.. addresses.Select((address, i) => GetAddress(view, ResourceNames.Vip(i), address.ToString()))]
         );
 
-    private static ManagedAddress Address(ClusterView view, string name, string address) =>
+    private static ManagedAddress GetAddress(ClusterView view, string name, string address) =>
         view.Resources.FirstOrDefault(found => found.Name == name) switch
         {
             null => new ManagedAddress(name, address, null, "not configured in Pacemaker"),
             { Failed: true } failed => new ManagedAddress(
                 name,
                 address,
-                view.HostOf(name),
+                view.FindHost(name),
                 failed.Node is { } node ? $"failed on {node}" : "failed"
             ),
             { IsSettled: false, Pending: { } pending } => new ManagedAddress(
@@ -53,6 +53,6 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
                 pending.ToLowerInvariant()
             ),
             { Active: false } => new ManagedAddress(name, address, null, "not running on any node"),
-            _ => new ManagedAddress(name, address, view.HostOf(name), ""),
+            _ => new ManagedAddress(name, address, view.FindHost(name), ""),
         };
 }

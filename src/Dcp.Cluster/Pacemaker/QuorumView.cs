@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Pacemaker;
 
@@ -16,7 +16,9 @@ internal sealed partial record QuorumView(int Votes, int Expected, int Needed, b
     /// <summary>Null if Corosync does not answer here.</summary>
     internal static async Task<QuorumView?> ReadAsync()
     {
-        var result = await Tool.RunAsync(["corosync-quorumtool", "-s"], Tool.DefaultLimit).ConfigureAwait(false);
+        var result = await ExternalTool
+            .RunAsync(["corosync-quorumtool", "-s"], ExternalTool.DefaultTimeout)
+            .ConfigureAwait(false);
         return Parse(result.Output);
     }
 
@@ -33,11 +35,11 @@ internal sealed partial record QuorumView(int Votes, int Expected, int Needed, b
         // The value is "2 Activity blocked" without quorum.
         var needed = Number("Quorum") ?? (expected / 2) + 1;
         var isQuorate = lines.GetValueOrDefault("Quorate") == "Yes";
-        var waits = lines.GetValueOrDefault("Flags")?.Contains("WaitForAll", StringComparison.Ordinal) == true;
-        return new QuorumView(votes, expected, needed, waits && !isQuorate && votes >= needed)
+        var waitsForAll = lines.GetValueOrDefault("Flags")?.Contains("WaitForAll", StringComparison.Ordinal) == true;
+        return new QuorumView(votes, expected, needed, waitsForAll && !isQuorate && votes >= needed)
         {
-            HasDevice = Device().IsMatch(text),
-            LacksDevice = Device().Match(text).Groups["missing"].Success,
+            HasDevice = DevicePattern().IsMatch(text),
+            LacksDevice = DevicePattern().Match(text).Groups["missing"].Success,
         };
 
         int? Number(string name) =>
@@ -56,5 +58,5 @@ internal sealed partial record QuorumView(int Votes, int Expected, int Needed, b
     /// list, with no expected votes.
     /// </summary>
     [GeneratedRegex(@"^\s+0\s+([1-9]\d*\s+Qdevice|0\s+Qdevice \(votes (?<missing>[1-9]))", RegexOptions.Multiline)]
-    private static partial Regex Device();
+    private static partial Regex DevicePattern();
 }

@@ -26,10 +26,10 @@ internal static partial class ResourceNames
     internal static string Fence(string node) => $"fence-{node}";
 
     /// <summary>The resource or constraint is one that dcp writes.</summary>
-    internal static bool IsOwn(XElement element)
+    internal static bool IsManaged(XElement element)
     {
         var id = element.Attribute("id")?.Value ?? "";
-        if (OwnId().IsMatch(id))
+        if (ManagedIdPattern().IsMatch(id))
             return true;
 
         // Other software may have fence devices too, so the name alone is not sufficient.
@@ -39,16 +39,16 @@ internal static partial class ResourceNames
                 && element.Descendants("nvpair").Any(pair => pair.Attribute("id")?.Value == $"{id}-pcmk_host_list"),
             "rsc_location" => element.Attribute("rsc")?.Value is { } device
                 && device.StartsWith(Fence(""), StringComparison.Ordinal)
-                && id == Elsewhere(device),
+                && id == BanConstraint(device),
             _ => false,
         };
     }
 
     /// <summary>The name of the constraint that keeps a fence device off the host that it powers off.</summary>
-    internal static string Elsewhere(string device) => $"{device}-elsewhere";
+    internal static string BanConstraint(string device) => $"{device}-elsewhere";
 
     [GeneratedRegex(
         @"^(pooler-clone|vip\d+(-with-pooler|-after-pooler|-needs-database|-needs-port|-apart-from-vip\d+)?)$"
     )]
-    private static partial Regex OwnId();
+    private static partial Regex ManagedIdPattern();
 }

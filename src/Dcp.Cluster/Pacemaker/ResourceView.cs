@@ -15,7 +15,7 @@ internal sealed record ResourceView(string Name, string? Node, bool Active, bool
     internal bool IsPooler => Name.Split(':')[0] == ResourceNames.Pooler;
 
     /// <summary>dcp has written the resource, according to its name.</summary>
-    internal bool IsDcps =>
+    internal bool IsManagedByDcp =>
         IsVip || IsPooler || (IsFencing && Name.StartsWith(ResourceNames.Fence(""), StringComparison.Ordinal));
 
     /// <summary>There is no pending action except a check.</summary>

@@ -10,7 +10,7 @@ namespace Dcp.Net.Tls;
 internal sealed unsafe class KeyBytes : IDisposable
 {
     private readonly int _length;
-    private byte* _first;
+    private byte* _pointer;
 
     /// <param name="bytes">The secret, which is copied.</param>
     internal KeyBytes(ReadOnlySpan<byte> bytes)
@@ -19,16 +19,16 @@ internal sealed unsafe class KeyBytes : IDisposable
     internal KeyBytes(int length)
     {
         _length = length;
-        _first = (byte*)NativeMemory.AllocZeroed((nuint)length);
+        _pointer = (byte*)NativeMemory.AllocZeroed((nuint)length);
     }
 
     /// <summary>The secret; empty after disposal.</summary>
-    internal Span<byte> Bytes => new(_first, _first is null ? 0 : _length);
+    internal Span<byte> Bytes => new(_pointer, _pointer is null ? 0 : _length);
 
     public void Dispose()
     {
         CryptographicOperations.ZeroMemory(Bytes);
-        NativeMemory.Free(_first);
-        _first = null;
+        NativeMemory.Free(_pointer);
+        _pointer = null;
     }
 }

@@ -5,7 +5,7 @@ namespace Dcp.Net.Tls;
 
 /// <summary>
 /// The functions of the system's OpenSSL (3, or 1.1.1) that dcp calls itself, with the constants from its headers.
-/// Every argument is blittable. Check <see cref="Missing"/> before you use any other member.
+/// Every argument is blittable. Check <see cref="LoadError"/> before you use any other member.
 /// </summary>
 internal static unsafe partial class OpenSsl
 {
@@ -17,7 +17,7 @@ internal static unsafe partial class OpenSsl
     internal const int FailWithoutCertificate = 2;
 
     internal const int ExtraChainCertificate = 14;
-    internal const int Mode = 33;
+    internal const int ModeCommand = 33;
     internal const int SessionCacheMode = 44;
     internal const int ServerName = 55;
     private const int SetGroups = 92;
@@ -46,13 +46,13 @@ internal static unsafe partial class OpenSsl
 
     private static readonly string[] s_versions = [".so.3", ".so.1.1", ".so"];
 
-    private static readonly Lazy<string?> s_missing = new(Load);
+    private static readonly Lazy<string?> s_loadError = new(Load);
 
     /// <summary>The reason why OpenSSL cannot be used; null if it can. Any thread.</summary>
-    internal static string? Missing => s_missing.Value;
+    internal static string? LoadError => s_loadError.Value;
 
     [LibraryImport(Ssl, EntryPoint = "TLS_method")]
-    internal static partial nint AnyMethod();
+    internal static partial nint TlsMethod();
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_new")]
     internal static partial nint NewContext(nint method);
@@ -73,7 +73,7 @@ internal static unsafe partial class OpenSsl
     internal static partial int SetCiphers13(nint context, byte* list);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_get_ciphers")]
-    internal static partial nint CiphersOf(nint context);
+    internal static partial nint GetCiphers(nint context);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_use_certificate_ASN1")]
     internal static partial int UseCertificate(nint context, int length, byte* certificate);
@@ -85,7 +85,7 @@ internal static unsafe partial class OpenSsl
     internal static partial void SetVerify(nint context, int mode, nint callback);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_cert_verify_callback")]
-    internal static partial void SetJudge(
+    internal static partial void SetVerifyCallback(
         nint context,
         delegate* unmanaged[Cdecl]<nint, nint, int> callback,
         nint argument
@@ -95,15 +95,15 @@ internal static unsafe partial class OpenSsl
     internal static partial void SetKeyLog(nint context, delegate* unmanaged[Cdecl]<nint, byte*, void> callback);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_alpn_select_cb")]
-    internal static partial void SetProtocolChoice(
+    internal static partial void SetAlpnCallback(
         nint context,
         delegate* unmanaged[Cdecl]<nint, byte**, byte*, byte*, uint, nint, int> callback,
         nint argument
     );
 
-    /// <summary>The callback runs after the client's first message was read, before the server's answer.</summary>
+    /// <summary>The callback runs after the client's first message was read, before the server's response.</summary>
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_cert_cb")]
-    internal static partial void SetCertificateChoice(
+    internal static partial void SetCertificateCallback(
         nint context,
         delegate* unmanaged[Cdecl]<nint, nint, int> callback,
         nint argument
@@ -113,17 +113,17 @@ internal static unsafe partial class OpenSsl
     internal static partial void SetSecurityLevel(nint context, int level);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_get_security_level")]
-    internal static partial int SecurityLevelOf(nint ssl);
+    internal static partial int GetSecurityLevel(nint ssl);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_set_options")]
-    internal static partial ulong SetOwnOptions(nint ssl, ulong options);
+    internal static partial ulong SetSslOptions(nint ssl, ulong options);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_get_session")]
-    internal static partial nint SessionOf(nint ssl);
+    internal static partial nint GetSession(nint ssl);
 
     /// <summary>0 if nothing was negotiated.</summary>
     [LibraryImport(Ssl, EntryPoint = "SSL_SESSION_get_max_fragment_length")]
-    internal static partial byte FragmentsOf(nint session);
+    internal static partial byte GetMaxFragmentLength(nint session);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_num_tickets")]
     internal static partial int SetTickets(nint context, nuint count);
@@ -153,7 +153,7 @@ internal static unsafe partial class OpenSsl
     internal static partial void GetProtocol(nint ssl, byte** protocol, uint* length);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_do_handshake")]
-    internal static partial int Shake(nint ssl);
+    internal static partial int DoHandshake(nint ssl);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_read")]
     internal static partial int Read(nint ssl, byte* target, int size);
@@ -165,22 +165,22 @@ internal static unsafe partial class OpenSsl
     internal static partial int Shutdown(nint ssl);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_get_error")]
-    internal static partial int ErrorOf(nint ssl, int result);
+    internal static partial int GetError(nint ssl, int result);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_version")]
-    internal static partial int VersionOf(nint ssl);
+    internal static partial int GetVersion(nint ssl);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_get_current_cipher")]
-    internal static partial nint CipherOf(nint ssl);
+    internal static partial nint GetCurrentCipher(nint ssl);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CIPHER_get_protocol_id")]
-    internal static partial ushort SuiteOf(nint cipher);
+    internal static partial ushort GetSuiteId(nint cipher);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CIPHER_find")]
     internal static partial nint FindCipher(nint ssl, byte* suite);
 
     [LibraryImport(Ssl, EntryPoint = "SSL_CIPHER_get_name")]
-    internal static partial byte* NameOf(nint cipher);
+    internal static partial byte* GetCipherName(nint cipher);
 
     [LibraryImport(Crypto, EntryPoint = "d2i_AutoPrivateKey")]
     internal static partial nint ReadKey(nint reuse, byte** bytes, nint length);
@@ -201,19 +201,19 @@ internal static unsafe partial class OpenSsl
     internal static partial int WriteCertificate(nint certificate, byte** target);
 
     [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_get0_cert")]
-    internal static partial nint CertificateOf(nint store);
+    internal static partial nint GetPeerCertificate(nint store);
 
     [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_get0_untrusted")]
-    internal static partial nint OthersOf(nint store);
+    internal static partial nint GetUntrustedChain(nint store);
 
     [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_set_error")]
-    internal static partial void SetVerdict(nint store, int error);
+    internal static partial void SetVerifyError(nint store, int error);
 
     [LibraryImport(Crypto, EntryPoint = "OPENSSL_sk_num")]
-    internal static partial int CountOf(nint stack);
+    internal static partial int GetStackCount(nint stack);
 
     [LibraryImport(Crypto, EntryPoint = "OPENSSL_sk_value")]
-    internal static partial nint ItemOf(nint stack, int index);
+    internal static partial nint GetStackItem(nint stack, int index);
 
     [LibraryImport(Crypto, EntryPoint = "ERR_clear_error")]
     internal static partial void ClearErrors();
@@ -222,7 +222,7 @@ internal static unsafe partial class OpenSsl
     internal static partial nuint NextError();
 
     [LibraryImport(Crypto, EntryPoint = "ERR_error_string_n")]
-    internal static partial void Describe(nuint error, byte* text, nuint size);
+    internal static partial void FormatError(nuint error, byte* text, nuint size);
 
     [LibraryImport(Crypto, EntryPoint = "BIO_get_new_index")]
     internal static partial int NewBioType();
@@ -271,16 +271,16 @@ internal static unsafe partial class OpenSsl
 
     /// <summary>With the kind and the key, for which OpenSSL may have to search.</summary>
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherInit_ex")]
-    internal static partial int SetCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int seals);
+    internal static partial int SetCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int encrypt);
 
     /// <summary>With only the next nonce.</summary>
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherInit_ex")]
     [SuppressGCTransition]
-    internal static partial int StartCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int seals);
+    internal static partial int StartCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int encrypt);
 
     /// <summary>A whole record takes microseconds, so the GC may run meanwhile.</summary>
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherUpdate")]
-    internal static partial int Cipher(nint cipher, byte* target, int* written, byte* bytes, int count);
+    internal static partial int UpdateCipher(nint cipher, byte* target, int* written, byte* bytes, int count);
 
     /// <summary>For the few bytes that are authenticated but not encrypted.</summary>
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherUpdate")]
@@ -289,46 +289,50 @@ internal static unsafe partial class OpenSsl
 
     [LibraryImport(Crypto, EntryPoint = "EVP_CipherFinal_ex")]
     [SuppressGCTransition]
-    internal static partial int EndCipher(nint cipher, byte* target, int* written);
+    internal static partial int FinalizeCipher(nint cipher, byte* target, int* written);
 
     [LibraryImport(Crypto, EntryPoint = "EVP_CIPHER_CTX_ctrl")]
     [SuppressGCTransition]
     internal static partial int ControlCipher(nint cipher, int command, int number, byte* pointer);
 
     /// <summary>Sets the curves. False if one of them is unknown. Their names are separated by colons.</summary>
-    internal static bool AllowCurves(nint context, string names)
+    internal static bool TrySetCurves(nint context, string names)
     {
         fixed (byte* list = Encoding.UTF8.GetBytes(names + '\0'))
             return ControlContext(context, SetGroups, 0, (nint)list) == 1;
     }
 
     /// <summary>The first error on this thread since <see cref="ClearErrors"/>, in OpenSSL's words.</summary>
-    internal static string? Problem()
+    internal static string? GetFirstError()
     {
         var error = NextError();
         if (error == 0)
             return null;
         const int size = 256;
         var text = stackalloc byte[size];
-        Describe(error, text, size);
+        FormatError(error, text, size);
         return Encoding.UTF8.GetString(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(text));
     }
 
     /// <summary>OpenSSL's configuration only allows validated algorithms. Version 1.1.1 does not report this.</summary>
     internal static bool IsFips() =>
-        Missing is null
-        && NativeLibrary.TryGetExport(Find(Crypto), "EVP_default_properties_is_fips_enabled", out var question)
-        && ((delegate* unmanaged[Cdecl]<nint, int>)question)(0) == 1;
+        LoadError is null
+        && NativeLibrary.TryGetExport(
+            ResolveLibrary(Crypto),
+            "EVP_default_properties_is_fips_enabled",
+            out var function
+        )
+        && ((delegate* unmanaged[Cdecl]<nint, int>)function)(0) == 1;
 
     private static string? Load()
     {
-        NativeLibrary.SetDllImportResolver(typeof(OpenSsl).Assembly, static (name, _, _) => Find(name));
-        return Find(Ssl) != 0 && Find(Crypto) != 0
+        NativeLibrary.SetDllImportResolver(typeof(OpenSsl).Assembly, static (name, _, _) => ResolveLibrary(name));
+        return ResolveLibrary(Ssl) != 0 && ResolveLibrary(Crypto) != 0
             ? null
             : $"TLS requires the system's OpenSSL: could not load {Ssl}{s_versions[0]}";
     }
 
-    private static nint Find(string name)
+    private static nint ResolveLibrary(string name)
     {
         if (name is not (Ssl or Crypto))
             return 0;

@@ -4,12 +4,12 @@ namespace Dcp.Net.Tls;
 internal enum RecordContent
 {
     /// <summary>A message of TLS itself, without data.</summary>
-    Nothing,
+    Control,
     Data,
 
     /// <summary>The other end will send no more data.</summary>
     End,
 
     /// <summary>The record is invalid or an alert; <see cref="TlsRecords.Problem"/> has the reason.</summary>
-    Broken,
+    Invalid,
 }

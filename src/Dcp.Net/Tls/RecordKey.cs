@@ -11,7 +11,7 @@ internal sealed unsafe class RecordKey : IDisposable
 {
     private const int NonceSize = 12;
 
-    private readonly bool _seals;
+    private readonly bool _encrypts;
     private readonly KeyBytes _secret;
     private nint _cipher = OpenSsl.NewCipher();
     private uint _nonceHead;
@@ -19,12 +19,12 @@ internal sealed unsafe class RecordKey : IDisposable
 
     /// <param name="secret">The direction's traffic secret; it is copied.</param>
     /// <param name="sequence">The number of records that were already encrypted with it.</param>
-    internal RecordKey(RecordSuite suite, ReadOnlySpan<byte> secret, bool seals, ulong sequence)
+    internal RecordKey(RecordSuite suite, ReadOnlySpan<byte> secret, bool encrypts, ulong sequence)
     {
         Suite = suite;
-        _seals = seals;
+        _encrypts = encrypts;
         _secret = new KeyBytes(secret);
-        Use();
+        InstallKey();
         Sequence = sequence;
     }
 
@@ -35,52 +35,52 @@ internal sealed unsafe class RecordKey : IDisposable
     internal ulong Sequence { get; private set; }
 
     /// <summary>Changes to the next key, as both ends do after a KeyUpdate.</summary>
-    internal void Renew()
+    internal void Rotate()
     {
         Span<byte> next = stackalloc byte[Secret.Length];
-        Suite.Expand(Secret, "traffic upd"u8, next);
+        Suite.ExpandLabel(Secret, "traffic upd"u8, next);
         next.CopyTo(_secret.Bytes);
         CryptographicOperations.ZeroMemory(next);
-        Use();
+        InstallKey();
         Sequence = 0;
     }
 
     /// <summary>
-    /// Encrypts a record in place: a header, the content, and room for the tag. False if OpenSSL fails.
+    /// Encrypts a record in place: a header, the content, and space for the tag. False if OpenSSL fails.
     /// </summary>
-    internal bool Seal(Span<byte> record)
+    internal bool Encrypt(Span<byte> record)
     {
-        var count = record.Length - TlsRecord.Header - TlsRecord.Tag;
+        var count = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
         var nonce = stackalloc byte[NonceSize];
-        Next(nonce);
+        WriteNextNonce(nonce);
         int written;
         fixed (byte* first = record)
         {
-            var body = first + TlsRecord.Header;
+            var body = first + TlsRecord.HeaderSize;
             return OpenSsl.StartCipher(_cipher, 0, 0, null, nonce, -1) == 1
-                && OpenSsl.Authenticate(_cipher, null, &written, first, TlsRecord.Header) == 1
-                && OpenSsl.Cipher(_cipher, body, &written, body, count) == 1
-                && OpenSsl.EndCipher(_cipher, body + count, &written) == 1
-                && OpenSsl.ControlCipher(_cipher, OpenSsl.GetTag, TlsRecord.Tag, body + count) == 1;
+                && OpenSsl.Authenticate(_cipher, null, &written, first, TlsRecord.HeaderSize) == 1
+                && OpenSsl.UpdateCipher(_cipher, body, &written, body, count) == 1
+                && OpenSsl.FinalizeCipher(_cipher, body + count, &written) == 1
+                && OpenSsl.ControlCipher(_cipher, OpenSsl.GetTag, TlsRecord.TagSize, body + count) == 1;
         }
     }
 
     /// <summary>Decrypts a whole record. False if it was encrypted with another key, or is out of order.</summary>
-    internal bool Open(ReadOnlySpan<byte> record, Span<byte> target)
+    internal bool Decrypt(ReadOnlySpan<byte> record, Span<byte> target)
     {
-        var count = record.Length - TlsRecord.Header - TlsRecord.Tag;
+        var count = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
         var nonce = stackalloc byte[NonceSize];
-        Next(nonce);
+        WriteNextNonce(nonce);
         int written;
         fixed (byte* first = record)
         fixed (byte* plain = target)
         {
-            var body = first + TlsRecord.Header;
+            var body = first + TlsRecord.HeaderSize;
             return OpenSsl.StartCipher(_cipher, 0, 0, null, nonce, -1) == 1
-                && OpenSsl.Authenticate(_cipher, null, &written, first, TlsRecord.Header) == 1
-                && OpenSsl.Cipher(_cipher, plain, &written, body, count) == 1
-                && OpenSsl.ControlCipher(_cipher, OpenSsl.SetTag, TlsRecord.Tag, body + count) == 1
-                && OpenSsl.EndCipher(_cipher, plain + count, &written) == 1;
+                && OpenSsl.Authenticate(_cipher, null, &written, first, TlsRecord.HeaderSize) == 1
+                && OpenSsl.UpdateCipher(_cipher, plain, &written, body, count) == 1
+                && OpenSsl.ControlCipher(_cipher, OpenSsl.SetTag, TlsRecord.TagSize, body + count) == 1
+                && OpenSsl.FinalizeCipher(_cipher, plain + count, &written) == 1;
         }
     }
 
@@ -91,24 +91,24 @@ internal sealed unsafe class RecordKey : IDisposable
         _secret.Dispose();
     }
 
-    private void Use()
+    private void InstallKey()
     {
         Span<byte> key = stackalloc byte[Suite.KeySize];
         Span<byte> nonce = stackalloc byte[NonceSize];
-        Suite.Expand(Secret, "key"u8, key);
-        Suite.Expand(Secret, "iv"u8, nonce);
+        Suite.ExpandLabel(Secret, "key"u8, key);
+        Suite.ExpandLabel(Secret, "iv"u8, nonce);
         _nonceHead = BinaryPrimitives.ReadUInt32BigEndian(nonce);
         _nonceTail = BinaryPrimitives.ReadUInt64BigEndian(nonce[sizeof(uint)..]);
         fixed (byte* first = key)
         {
-            if (OpenSsl.SetCipher(_cipher, Suite.Cipher, 0, first, null, _seals ? 1 : 0) != 1)
+            if (OpenSsl.SetCipher(_cipher, Suite.Cipher, 0, first, null, _encrypts ? 1 : 0) != 1)
                 throw new CryptographicException($"OpenSSL has no cipher for {Suite.Id}");
         }
 
         CryptographicOperations.ZeroMemory(key);
     }
 
-    private void Next(byte* nonce)
+    private void WriteNextNonce(byte* nonce)
     {
         BinaryPrimitives.WriteUInt32BigEndian(new Span<byte>(nonce, sizeof(uint)), _nonceHead);
         BinaryPrimitives.WriteUInt64BigEndian(

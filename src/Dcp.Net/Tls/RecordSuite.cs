@@ -36,10 +36,10 @@ internal sealed class RecordSuite
     internal static RecordSuite? Find(TlsCipherSuite id) => Array.Find(s_all, suite => suite.Id == id);
 
     /// <summary>HKDF-Expand-Label without a context.</summary>
-    internal void Expand(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> label, Span<byte> target)
+    internal void ExpandLabel(ReadOnlySpan<byte> secret, ReadOnlySpan<byte> label, Span<byte> target)
     {
-        const int longest = 32;
-        Span<byte> info = stackalloc byte[longest];
+        const int maxInfoLength = 32;
+        Span<byte> info = stackalloc byte[maxInfoLength];
         var prefix = "tls13 "u8;
         BinaryPrimitives.WriteUInt16BigEndian(info, (ushort)target.Length);
         info[2] = (byte)(prefix.Length + label.Length);

@@ -13,7 +13,7 @@ internal static class SecurityLevel
     private const int WeakSignature = 68;
 
     /// <summary>The bits of security for each level.</summary>
-    private static readonly int[] s_least = [0, 80, 112, 128, 192, 256];
+    private static readonly int[] s_minBits = [0, 80, 112, 128, 192, 256];
 
     /// <summary>For RSA and DSA: the security of a key with this length.</summary>
     private static readonly (int Key, int Security)[] s_strength =
@@ -27,22 +27,22 @@ internal static class SecurityLevel
 
     /// <summary>The weakness in an otherwise trusted chain; null if there is none.</summary>
     /// <param name="chain">The certificates, beginning with the other end's.</param>
-    internal static PeerVerdict? Judge(IReadOnlyList<X509Certificate2> chain, int level)
+    internal static VerifyResult? Check(IReadOnlyList<X509Certificate2> chain, int level)
     {
-        var least = s_least[Math.Clamp(level, 0, s_least.Length - 1)];
-        for (var i = 0; i < chain.Count && least > 0; i++)
+        var minBits = s_minBits[Math.Clamp(level, 0, s_minBits.Length - 1)];
+        for (var i = 0; i < chain.Count && minBits > 0; i++)
         {
-            if (StrengthOfKey(chain[i]) < least)
-                return Refuse(chain[i], "its key is", i == 0 ? WeakKey : WeakAuthorityKey, level);
+            if (GetKeyStrength(chain[i]) < minBits)
+                return Reject(chain[i], "its key is", i == 0 ? WeakKey : WeakAuthorityKey, level);
             // The configuration trusts an authority itself, so its own signature does not matter.
-            if (i < chain.Count - 1 && StrengthOfSignature(chain[i]) < least)
-                return Refuse(chain[i], "its signature is", WeakSignature, level);
+            if (i < chain.Count - 1 && GetSignatureStrength(chain[i]) < minBits)
+                return Reject(chain[i], "its signature is", WeakSignature, level);
         }
 
         return null;
     }
 
-    private static PeerVerdict Refuse(X509Certificate2 certificate, string what, int code, int level) =>
+    private static VerifyResult Reject(X509Certificate2 certificate, string what, int code, int level) =>
         new(
             TlsFailure.Certificate,
             $"the certificate ({certificate.Subject}) is not trusted: {what} too weak "
@@ -50,7 +50,7 @@ internal static class SecurityLevel
             code
         );
 
-    private static int StrengthOfKey(X509Certificate2 certificate)
+    private static int GetKeyStrength(X509Certificate2 certificate)
     {
         using var rsa = certificate.GetRSAPublicKey();
         using var dsa = rsa is null ? certificate.GetDSAPublicKey() : null;
@@ -62,8 +62,8 @@ internal static class SecurityLevel
         return curve is null ? 128 : curve.KeySize / 2;
     }
 
-    private static int StrengthOfSignature(X509Certificate2 certificate) =>
-        SignatureHash.Of(certificate)?.Name switch
+    private static int GetSignatureStrength(X509Certificate2 certificate) =>
+        SignatureHash.Find(certificate)?.Name switch
         {
             "MD5" => 39,
             "SHA1" => 63,

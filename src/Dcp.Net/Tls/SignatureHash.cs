@@ -7,10 +7,10 @@ namespace Dcp.Net.Tls;
 /// <summary>Finds the hash function of a certificate's signature.</summary>
 internal static class SignatureHash
 {
-    private const string Pss = "1.2.840.113549.1.1.10";
+    private const string PssOid = "1.2.840.113549.1.1.10";
 
     /// <summary>Null if the signature has no separate hash function (Ed25519), or an unknown one.</summary>
-    internal static HashAlgorithmName? Of(X509Certificate2 certificate) =>
+    internal static HashAlgorithmName? Find(X509Certificate2 certificate) =>
         certificate.SignatureAlgorithm.Value switch
         {
             "1.2.840.113549.1.1.4" => HashAlgorithmName.MD5,
@@ -18,12 +18,12 @@ internal static class SignatureHash
             "1.2.840.113549.1.1.11" or "1.2.840.10045.4.3.2" => HashAlgorithmName.SHA256,
             "1.2.840.113549.1.1.12" or "1.2.840.10045.4.3.3" => HashAlgorithmName.SHA384,
             "1.2.840.113549.1.1.13" or "1.2.840.10045.4.3.4" => HashAlgorithmName.SHA512,
-            Pss => OfPss(certificate.RawDataMemory),
+            PssOid => FindPss(certificate.RawDataMemory),
             _ => null,
         };
 
     /// <summary>RSA-PSS has its hash function among its parameters (RFC 4055, 3.1). Without one, it is SHA-1.</summary>
-    private static HashAlgorithmName? OfPss(ReadOnlyMemory<byte> certificate)
+    private static HashAlgorithmName? FindPss(ReadOnlyMemory<byte> certificate)
     {
         try
         {

@@ -22,38 +22,38 @@ internal sealed unsafe class SslContext : SafeHandle
 
     public override bool IsInvalid => handle == 0;
 
-    /// <summary>Null if OpenSSL refuses a setting; the problems then have the reason.</summary>
-    /// <param name="verify">The mode in which an accepting side asks for a certificate; null for the connecting
+    /// <summary>Null if OpenSSL rejects a setting; the problems then have the reason.</summary>
+    /// <param name="verifyMode">The mode in which an accepting side asks for a certificate; null for the connecting
     /// side.</param>
     internal static SslContext? Create(
         TlsFiles files,
         SslStreamCertificateContext? certificate,
-        int? verify,
+        int? verifyMode,
         List<string> problems
     )
     {
-        if (OpenSsl.Missing is { } missing)
+        if (OpenSsl.LoadError is { } missing)
         {
             problems.Add(missing);
             return null;
         }
 
         OpenSsl.ClearErrors();
-        SslContext context = new(OpenSsl.NewContext(OpenSsl.AnyMethod()));
+        SslContext context = new(OpenSsl.NewContext(OpenSsl.TlsMethod()));
         if (
             !context.IsInvalid
-            && context.Allow(files.Protocols)
-            && context.Demand(files.SecurityLevel)
-            && (files.Suites is not { } suites || context.Allow(suites))
-            && (files.Curves is not { } curves || OpenSsl.AllowCurves(context.handle, curves))
-            && (certificate is null || context.Show(certificate))
+            && context.TryAllow(files.Protocols)
+            && context.TrySetSecurityLevel(files.SecurityLevel)
+            && (files.Suites is not { } suites || context.TryAllow(suites))
+            && (files.Curves is not { } curves || OpenSsl.TrySetCurves(context.handle, curves))
+            && (certificate is null || context.TryUseCertificate(certificate))
         )
         {
-            context.Configure(verify, files);
+            context.Configure(verifyMode, files);
             return context;
         }
 
-        problems.Add($"OpenSSL rejected the TLS settings: {OpenSsl.Problem() ?? "no reason given"}");
+        problems.Add($"OpenSSL rejected the TLS settings: {OpenSsl.GetFirstError() ?? "no reason given"}");
         context.Dispose();
         return null;
     }
@@ -64,27 +64,27 @@ internal sealed unsafe class SslContext : SafeHandle
         return true;
     }
 
-    private void Configure(int? verify, TlsFiles files)
+    private void Configure(int? verifyMode, TlsFiles files)
     {
         // One ticket for each client. Drivers of .NET and Java use it for their next connection, which then needs no
         // signature. No tickets if clients need certificates, because each connection has to verify them.
-        var resumes = verify == OpenSsl.VerifyNone;
+        var allowsResumption = verifyMode == OpenSsl.VerifyNone;
         var options = OpenSsl.NoCompression | OpenSsl.NoRenegotiation | OpenSsl.ServerPreference;
-        if (!resumes)
+        if (!allowsResumption)
             options |= OpenSsl.NoTicket;
-        _ = OpenSsl.ControlContext(handle, OpenSsl.Mode, OpenSsl.ReleaseBuffers, 0);
+        _ = OpenSsl.ControlContext(handle, OpenSsl.ModeCommand, OpenSsl.ReleaseBuffers, 0);
         _ = OpenSsl.ControlContext(handle, OpenSsl.SessionCacheMode, 0, 0);
         _ = OpenSsl.ControlContext(handle, OpenSsl.AutomaticDh, (int)files.Dh, 0);
-        _ = OpenSsl.SetTickets(handle, resumes ? 1u : 0);
+        _ = OpenSsl.SetTickets(handle, allowsResumption ? 1u : 0);
         _ = OpenSsl.SetOptions(handle, options);
-        OpenSsl.SetVerify(handle, verify ?? OpenSsl.VerifyPeer, 0);
-        SslEngine.Attach(handle, tellsSecrets: files.SealsRecords);
+        OpenSsl.SetVerify(handle, verifyMode ?? OpenSsl.VerifyPeer, 0);
+        SslEngine.RegisterCallbacks(handle, exportsSecrets: files.UsesBuiltinRecords);
     }
 
     /// <summary>
     /// Sets the versions. None leaves the choice to the system, but versions before TLS 1.2 have to be named.
     /// </summary>
-    private bool Allow(SslProtocols protocols)
+    private bool TryAllow(SslProtocols protocols)
     {
         if (protocols == SslProtocols.None)
         {
@@ -108,10 +108,10 @@ internal sealed unsafe class SslContext : SafeHandle
             && OpenSsl.ControlContext(handle, OpenSsl.MaxVersion, 0, 0) == 1;
     }
 
-    private bool Demand(int? level)
+    private bool TrySetSecurityLevel(int? level)
     {
-        if (level is { } asked)
-            OpenSsl.SetSecurityLevel(handle, asked);
+        if (level is { } requested)
+            OpenSsl.SetSecurityLevel(handle, requested);
         return true;
     }
 
@@ -119,7 +119,7 @@ internal sealed unsafe class SslContext : SafeHandle
     /// Sets the cipher suites by OpenSSL's names. If the list has none for TLS 1.3, or none for older versions, the
     /// system's choice applies to those.
     /// </summary>
-    private bool Allow(IReadOnlyList<TlsCipherSuite> suites)
+    private bool TryAllow(IReadOnlyList<TlsCipherSuite> suites)
     {
         List<string> names = [];
         List<string> names13 = [];
@@ -132,7 +132,7 @@ internal sealed unsafe class SslContext : SafeHandle
             if (cipher == 0)
                 continue;
             var name = Encoding.UTF8.GetString(
-                MemoryMarshal.CreateReadOnlySpanFromNullTerminated(OpenSsl.NameOf(cipher))
+                MemoryMarshal.CreateReadOnlySpanFromNullTerminated(OpenSsl.GetCipherName(cipher))
             );
             (id[0] == 0x13 ? names13 : names).Add(name);
         }
@@ -146,7 +146,7 @@ internal sealed unsafe class SslContext : SafeHandle
         }
     }
 
-    private bool Show(SslStreamCertificateContext certificate)
+    private bool TryUseCertificate(SslStreamCertificateContext certificate)
     {
         fixed (byte* bytes = certificate.TargetCertificate.RawData)
         {
@@ -167,10 +167,10 @@ internal sealed unsafe class SslContext : SafeHandle
             }
         }
 
-        return UseKey(certificate.TargetCertificate);
+        return TryUseKey(certificate.TargetCertificate);
     }
 
-    private bool UseKey(X509Certificate2 certificate)
+    private bool TryUseKey(X509Certificate2 certificate)
     {
         using var key = certificate.GetRSAPrivateKey() ?? (AsymmetricAlgorithm?)certificate.GetECDsaPrivateKey();
         if (key is null)

@@ -9,7 +9,7 @@ using System.Text;
 namespace Dcp.Net.Tls;
 
 /// <summary>
-/// OpenSSL's state for one connection. It has no buffers of its own: each call passes the bytes to read, and the place
+/// OpenSSL's state for one connection. It has no buffers of its own: each call passes the bytes to read, and the buffer
 /// for those to write. One call at a time, on any thread.
 /// </summary>
 internal sealed unsafe class SslEngine : IDisposable
@@ -18,36 +18,36 @@ internal sealed unsafe class SslEngine : IDisposable
     private const int AllRetries = 0xF;
     private const int FlushCommand = 11;
     private const int SourceOrSink = 0x400;
-    private const int Taken = 0;
-    private const int Refused = 2;
+    private const int AlpnAccepted = 0;
+    private const int AlpnRejected = 2;
     private const int Tls13 = 0x304;
 
     /// <summary>The engine whose call is running, for OpenSSL's callbacks.</summary>
     [ThreadStatic]
-    private static SslEngine? t_working;
+    private static SslEngine? t_current;
 
-    private static readonly Lazy<nint> s_bio = new(NewBioMethod);
+    private static readonly Lazy<nint> s_bioMethod = new(NewBioMethod);
 
-    private readonly PeerCheck? _check;
+    private readonly CertificateVerifier? _verifier;
     private readonly SslApplicationProtocol? _protocol;
     private readonly string? _host;
     private nint _ssl;
     private byte* _input;
-    private int _left;
+    private int _inputLength;
     private IBufferWriter<byte>? _output;
     private KeyBytes? _serverSecret;
     private KeyBytes? _clientSecret;
 
-    private SslEngine(SslContext context, PeerCheck? check, SslApplicationProtocol? protocol, string? host)
+    private SslEngine(SslContext context, CertificateVerifier? verifier, SslApplicationProtocol? protocol, string? host)
     {
-        _check = check;
+        _verifier = verifier;
         _protocol = protocol;
         _host = host;
         _ssl = OpenSsl.New(context.DangerousGetHandle());
         GC.KeepAlive(context);
         if (_ssl == 0)
             throw new InvalidOperationException("OpenSSL could not allocate a connection");
-        var bio = OpenSsl.NewBio(s_bio.Value);
+        var bio = OpenSsl.NewBio(s_bioMethod.Value);
         OpenSsl.SetBioReady(bio, 1);
         OpenSsl.SetBio(_ssl, bio, bio);
     }
@@ -56,13 +56,13 @@ internal sealed unsafe class SslEngine : IDisposable
     ~SslEngine()
     {
         OpenSsl.Free(_ssl);
-        ForgetSecrets();
+        EraseSecrets();
     }
 
     /// <summary>The error, in OpenSSL's words or those of the certificate's check.</summary>
     internal string? Problem { get; private set; }
 
-    internal PeerVerdict Verdict { get; private set; } = PeerVerdict.Good;
+    internal VerifyResult VerifyResult { get; private set; } = VerifyResult.Valid;
 
     /// <summary>The other end's certificate; null if there is none.</summary>
     internal X509Certificate2? PeerCertificate { get; private set; }
@@ -77,10 +77,10 @@ internal sealed unsafe class SslEngine : IDisposable
     internal ReadOnlySpan<byte> ClientSecret => _clientSecret is { } secret ? secret.Bytes : default;
 
     /// <summary>The two ends have agreed on smaller records than usual (max_fragment_length, RFC 6066).</summary>
-    internal bool HasSmallRecords => OpenSsl.FragmentsOf(OpenSsl.SessionOf(_ssl)) != 0;
+    internal bool HasSmallRecords => OpenSsl.GetMaxFragmentLength(OpenSsl.GetSession(_ssl)) != 0;
 
     internal SslProtocols Protocol =>
-        OpenSsl.VersionOf(_ssl) switch
+        OpenSsl.GetVersion(_ssl) switch
         {
             Tls13 => SslProtocols.Tls13,
             0x303 => SslProtocols.Tls12,
@@ -90,7 +90,7 @@ internal sealed unsafe class SslEngine : IDisposable
 #pragma warning restore CS0618, SYSLIB0039, CA5397
         };
 
-    internal TlsCipherSuite CipherSuite => (TlsCipherSuite)OpenSsl.SuiteOf(OpenSsl.CipherOf(_ssl));
+    internal TlsCipherSuite CipherSuite => (TlsCipherSuite)OpenSsl.GetSuiteId(OpenSsl.GetCurrentCipher(_ssl));
 
     internal SslApplicationProtocol ApplicationProtocol
     {
@@ -99,23 +99,23 @@ internal sealed unsafe class SslEngine : IDisposable
             byte* name;
             uint length;
             OpenSsl.GetProtocol(_ssl, &name, &length);
-            ReadOnlySpan<byte> agreed = new(name, (int)length);
-            return agreed.IsEmpty ? default
-                : _protocol is { } ours && agreed.SequenceEqual(ours.Protocol.Span) ? ours
-                : new SslApplicationProtocol(agreed.ToArray());
+            ReadOnlySpan<byte> selected = new(name, (int)length);
+            return selected.IsEmpty ? default
+                : _protocol is { } configured && selected.SequenceEqual(configured.Protocol.Span) ? configured
+                : new SslApplicationProtocol(selected.ToArray());
         }
     }
 
     internal static SslEngine Accept(TlsServer server)
     {
-        SslEngine engine = new(server.Context, server.Check, server.Protocol, host: null);
+        SslEngine engine = new(server.Context, server.Verifier, server.Protocol, host: null);
         OpenSsl.SetAccepting(engine._ssl);
         return engine;
     }
 
     internal static SslEngine Connect(TlsTarget target)
     {
-        SslEngine engine = new(target.Client.Context, target.Client.Check, target.Protocol, target.Host);
+        SslEngine engine = new(target.Client.Context, target.Client.Verifier, target.Protocol, target.Host);
         OpenSsl.SetConnecting(engine._ssl);
         if (!System.Net.IPAddress.TryParse(target.Host, out _))
         {
@@ -132,26 +132,27 @@ internal sealed unsafe class SslEngine : IDisposable
     }
 
     /// <summary>Registers the callbacks for all connections of a context.</summary>
-    /// <param name="tellsSecrets">OpenSSL reports the secrets of TLS 1.3, for records that dcp encrypts itself.</param>
-    internal static void Attach(nint context, bool tellsSecrets)
+    /// <param name="exportsSecrets">OpenSSL reports the secrets of TLS 1.3, for records that dcp encrypts
+    /// itself.</param>
+    internal static void RegisterCallbacks(nint context, bool exportsSecrets)
     {
-        OpenSsl.SetJudge(context, &OnCertificate, 0);
-        OpenSsl.SetCertificateChoice(context, &OnClientHello, 0);
-        if (tellsSecrets)
+        OpenSsl.SetVerifyCallback(context, &OnCertificate, 0);
+        OpenSsl.SetCertificateCallback(context, &OnClientHello, 0);
+        if (exportsSecrets)
             OpenSsl.SetKeyLog(context, &OnSecret);
-        OpenSsl.SetProtocolChoice(context, &OnProtocols, 0);
+        OpenSsl.SetAlpnCallback(context, &OnAlpnSelect, 0);
     }
 
     public void Dispose()
     {
         OpenSsl.Free(_ssl);
         _ssl = 0;
-        ForgetSecrets();
+        EraseSecrets();
         GC.SuppressFinalize(this);
     }
 
     /// <summary>Erases the secrets, because they are not needed here any more.</summary>
-    internal void ForgetSecrets()
+    internal void EraseSecrets()
     {
         _serverSecret?.Dispose();
         _clientSecret?.Dispose();
@@ -161,15 +162,15 @@ internal sealed unsafe class SslEngine : IDisposable
     /// <summary>
     /// Continues the handshake. True if it is complete, false if it needs more data, and null if it has failed.
     /// </summary>
-    internal bool? Shake(ReadOnlySpan<byte> input, IBufferWriter<byte> output)
+    internal bool? Handshake(ReadOnlySpan<byte> input, IBufferWriter<byte> output)
     {
         fixed (byte* bytes = input)
         {
-            Begin(bytes, input.Length, output);
-            var result = OpenSsl.Shake(_ssl);
-            End();
+            BeginCall(bytes, input.Length, output);
+            var result = OpenSsl.DoHandshake(_ssl);
+            EndCall();
             return result == 1 ? true
-                : OpenSsl.ErrorOf(_ssl, result) == OpenSsl.WantRead ? false
+                : OpenSsl.GetError(_ssl, result) == OpenSsl.WantRead ? false
                 : Fail();
         }
     }
@@ -178,14 +179,14 @@ internal sealed unsafe class SslEngine : IDisposable
     internal int? Read(ReadOnlySpan<byte> record, Span<byte> target, IBufferWriter<byte> output)
     {
         fixed (byte* bytes = record)
-        fixed (byte* room = target)
+        fixed (byte* destination = target)
         {
-            Begin(bytes, record.Length, output);
-            var count = OpenSsl.Read(_ssl, room, target.Length);
-            End();
+            BeginCall(bytes, record.Length, output);
+            var count = OpenSsl.Read(_ssl, destination, target.Length);
+            EndCall();
             if (count > 0)
                 return count;
-            switch (OpenSsl.ErrorOf(_ssl, count))
+            switch (OpenSsl.GetError(_ssl, count))
             {
                 case OpenSsl.WantRead:
                     return 0;
@@ -203,9 +204,9 @@ internal sealed unsafe class SslEngine : IDisposable
     {
         fixed (byte* bytes = plain)
         {
-            Begin(null, 0, output);
+            BeginCall(null, 0, output);
             var count = OpenSsl.Write(_ssl, bytes, plain.Length);
-            End();
+            EndCall();
             return count == plain.Length || Fail() is not null;
         }
     }
@@ -213,32 +214,32 @@ internal sealed unsafe class SslEngine : IDisposable
     /// <summary>Reports the end of dcp's data.</summary>
     internal void Shutdown(IBufferWriter<byte> output)
     {
-        Begin(null, 0, output);
+        BeginCall(null, 0, output);
         _ = OpenSsl.Shutdown(_ssl);
-        End();
+        EndCall();
     }
 
-    private void Begin(byte* input, int length, IBufferWriter<byte> output)
+    private void BeginCall(byte* input, int length, IBufferWriter<byte> output)
     {
         _input = input;
-        _left = length;
+        _inputLength = length;
         _output = output;
-        t_working = this;
+        t_current = this;
         OpenSsl.ClearErrors();
     }
 
     /// <summary>Clears the thread's reference to this connection.</summary>
-    private void End()
+    private void EndCall()
     {
-        t_working = null;
+        t_current = null;
         _input = null;
-        _left = 0;
+        _inputLength = 0;
         _output = null;
     }
 
     private bool? Fail()
     {
-        Problem = Verdict.Text ?? OpenSsl.Problem() ?? "unknown TLS error";
+        Problem = VerifyResult.Message ?? OpenSsl.GetFirstError() ?? "unknown TLS error";
         return null;
     }
 
@@ -258,18 +259,18 @@ internal sealed unsafe class SslEngine : IDisposable
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int OnRead(nint bio, byte* target, int size)
     {
-        var engine = t_working!;
+        var engine = t_current!;
         OpenSsl.ClearBioFlags(bio, AllRetries);
-        if (engine._left == 0)
+        if (engine._inputLength == 0)
         {
             OpenSsl.SetBioFlags(bio, RetryRead);
             return -1;
         }
 
-        var count = Math.Min(size, engine._left);
+        var count = Math.Min(size, engine._inputLength);
         new ReadOnlySpan<byte>(engine._input, count).CopyTo(new Span<byte>(target, count));
         engine._input += count;
-        engine._left -= count;
+        engine._inputLength -= count;
         return count;
     }
 
@@ -277,10 +278,10 @@ internal sealed unsafe class SslEngine : IDisposable
     private static int OnWrite(nint bio, byte* bytes, int count)
     {
         ReadOnlySpan<byte> written = new(bytes, count);
-        if (t_working!._output is Connection connection)
+        if (t_current!._output is Connection connection)
             connection.Write(written); // In large blocks.
         else
-            t_working._output!.Write(written);
+            t_current._output!.Write(written);
         return count;
     }
 
@@ -292,13 +293,13 @@ internal sealed unsafe class SslEngine : IDisposable
     {
         var text = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(line);
         if (text.StartsWith("SERVER_TRAFFIC_SECRET_0 "u8))
-            t_working!._serverSecret = SecretOf(text);
+            t_current!._serverSecret = ParseSecret(text);
         else if (text.StartsWith("CLIENT_TRAFFIC_SECRET_0 "u8))
-            t_working!._clientSecret = SecretOf(text);
+            t_current!._clientSecret = ParseSecret(text);
     }
 
     /// <summary>Reads the last word of the line, which has hexadecimal digits.</summary>
-    private static KeyBytes SecretOf(ReadOnlySpan<byte> line)
+    private static KeyBytes ParseSecret(ReadOnlySpan<byte> line)
     {
         var digits = line[(line.LastIndexOf((byte)' ') + 1)..];
         KeyBytes secret = new(digits.Length / 2);
@@ -313,27 +314,27 @@ internal sealed unsafe class SslEngine : IDisposable
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int OnClientHello(nint ssl, nint argument)
     {
-        if (OpenSsl.VersionOf(ssl) < Tls13)
-            _ = OpenSsl.SetOwnOptions(ssl, OpenSsl.NoTicket);
+        if (OpenSsl.GetVersion(ssl) < Tls13)
+            _ = OpenSsl.SetSslOptions(ssl, OpenSsl.NoTicket);
         return 1;
     }
 
-    /// <summary>Chooses dcp's protocol if the client offers it. The answer points to the client's own list.</summary>
+    /// <summary>Chooses dcp's protocol if the client offers it. The result points to the client's own list.</summary>
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int OnProtocols(nint ssl, byte** chosen, byte* length, byte* offered, uint size, nint argument)
+    private static int OnAlpnSelect(nint ssl, byte** chosen, byte* length, byte* offered, uint size, nint argument)
     {
-        if (t_working!._protocol is not { } ours)
-            return Refused + 1; // No answer at all.
-        for (uint at = 0; at + 1 + offered[at] <= size; at += 1u + offered[at])
+        if (t_current!._protocol is not { } configured)
+            return AlpnRejected + 1; // No ALPN response.
+        for (uint offset = 0; offset + 1 + offered[offset] <= size; offset += 1u + offered[offset])
         {
-            if (!new ReadOnlySpan<byte>(offered + at + 1, offered[at]).SequenceEqual(ours.Protocol.Span))
+            if (!new ReadOnlySpan<byte>(offered + offset + 1, offered[offset]).SequenceEqual(configured.Protocol.Span))
                 continue;
-            *chosen = offered + at + 1;
-            *length = offered[at];
-            return Taken;
+            *chosen = offered + offset + 1;
+            *length = offered[offset];
+            return AlpnAccepted;
         }
 
-        return Refused;
+        return AlpnRejected;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
@@ -341,33 +342,33 @@ internal sealed unsafe class SslEngine : IDisposable
     {
         try
         {
-            return t_working!.Judge(store) ? 1 : 0;
+            return t_current!.VerifyPeer(store) ? 1 : 0;
         }
 #pragma warning disable CA1031 // No exception may pass through OpenSSL: the certificate is then not trusted.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
-            t_working!.Verdict = new PeerVerdict(
+            t_current!.VerifyResult = new VerifyResult(
                 TlsFailure.Certificate,
                 $"could not verify the certificate: {exception.Message}",
-                PeerVerdict.UnknownIssuer
+                VerifyResult.UnknownIssuer
             );
             return 0;
         }
     }
 
-    private bool Judge(nint store)
+    private bool VerifyPeer(nint store)
     {
-        PeerCertificate = Read(OpenSsl.CertificateOf(store));
-        if (_check is null)
+        PeerCertificate = Read(OpenSsl.GetPeerCertificate(store));
+        if (_verifier is null)
             return true;
         X509Certificate2Collection others = [];
-        var untrusted = OpenSsl.OthersOf(store);
-        for (var i = 0; i < OpenSsl.CountOf(untrusted); i++)
-            others.Add(Read(OpenSsl.ItemOf(untrusted, i)));
-        Verdict = _check.Judge(PeerCertificate, others, _host, OpenSsl.SecurityLevelOf(_ssl));
-        OpenSsl.SetVerdict(store, Verdict.Code);
-        return Verdict.Failure == TlsFailure.None;
+        var untrusted = OpenSsl.GetUntrustedChain(store);
+        for (var i = 0; i < OpenSsl.GetStackCount(untrusted); i++)
+            others.Add(Read(OpenSsl.GetStackItem(untrusted, i)));
+        VerifyResult = _verifier.Verify(PeerCertificate, others, _host, OpenSsl.GetSecurityLevel(_ssl));
+        OpenSsl.SetVerifyError(store, VerifyResult.Code);
+        return VerifyResult.Failure == TlsFailure.None;
     }
 
     private static X509Certificate2 Read(nint certificate)

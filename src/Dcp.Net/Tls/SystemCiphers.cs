@@ -4,8 +4,8 @@ using System.Text;
 namespace Dcp.Net.Tls;
 
 /// <summary>
-/// Asks the system's OpenSSL for the meaning of its lists of cipher suites (<c>HIGH:!aNULL</c>), because only it knows
-/// its classes, and they change between versions. Only for versions up to TLS 1.2: suites of 1.3 are named
+/// Queries the system's OpenSSL for the meaning of its lists of cipher suites (<c>HIGH:!aNULL</c>), because only it
+/// knows its classes, and they change between versions. Only for versions up to TLS 1.2: suites of 1.3 are named
 /// individually. Any thread.
 /// </summary>
 public static unsafe class SystemCiphers
@@ -13,20 +13,20 @@ public static unsafe class SystemCiphers
     /// <summary>OpenSSL has all of these curves. Their names are separated by colons.</summary>
     public static bool HasCurves(string names)
     {
-        if (OpenSsl.Missing is not null)
+        if (OpenSsl.LoadError is not null)
             return false;
-        var context = OpenSsl.NewContext(OpenSsl.AnyMethod());
-        var isKnown = OpenSsl.AllowCurves(context, names);
+        var context = OpenSsl.NewContext(OpenSsl.TlsMethod());
+        var isSupported = OpenSsl.TrySetCurves(context, names);
         OpenSsl.FreeContext(context);
-        return isKnown;
+        return isSupported;
     }
 
     /// <summary>The suites in OpenSSL's order. Null without OpenSSL, or if the text matches none.</summary>
     public static IReadOnlyList<TlsCipherSuite>? Expand(string list)
     {
-        if (OpenSsl.Missing is not null)
+        if (OpenSsl.LoadError is not null)
             return null;
-        var context = OpenSsl.NewContext(OpenSsl.AnyMethod());
+        var context = OpenSsl.NewContext(OpenSsl.TlsMethod());
         if (context == 0)
             return null;
         try
@@ -39,12 +39,12 @@ public static unsafe class SystemCiphers
                     return null;
             }
 
-            var ciphers = OpenSsl.CiphersOf(context);
+            var ciphers = OpenSsl.GetCiphers(context);
             return
             [
                 .. Enumerable
-                    .Range(0, OpenSsl.CountOf(ciphers))
-                    .Select(i => (TlsCipherSuite)OpenSsl.SuiteOf(OpenSsl.ItemOf(ciphers, i))),
+                    .Range(0, OpenSsl.GetStackCount(ciphers))
+                    .Select(i => (TlsCipherSuite)OpenSsl.GetSuiteId(OpenSsl.GetStackItem(ciphers, i))),
             ];
         }
         finally

@@ -16,7 +16,7 @@ public static class TlsAlert
     internal const byte DecodeError = 50;
     internal const byte UserCanceled = 90;
 
-    private static readonly Dictionary<byte, string> s_ofCertificate = new()
+    private static readonly Dictionary<byte, string> s_certificateAlerts = new()
     {
         [42] = "bad certificate",
         [43] = "unsupported certificate",
@@ -28,7 +28,7 @@ public static class TlsAlert
         [116] = "certificate required",
     };
 
-    private static readonly Dictionary<byte, string> s_others = new()
+    private static readonly Dictionary<byte, string> s_otherAlerts = new()
     {
         [UnexpectedMessage] = "unexpected message",
         [BadRecordMac] = "bad record mac",
@@ -48,21 +48,21 @@ public static class TlsAlert
     };
 
     /// <summary>
-    /// The reason why the other end has refused dcp's certificate; null if the text has another meaning.
+    /// The reason why the other end has rejected dcp's certificate; null if the text has another meaning.
     /// </summary>
     /// <param name="problem">The problem of a connection or a handshake.</param>
-    public static string? OfCertificate(string? problem)
+    public static string? FindCertificateAlert(string? problem)
     {
         const string alert = "alert ";
-        var at = problem?.IndexOf(alert, StringComparison.Ordinal) ?? -1;
-        if (at < 0)
+        var index = problem?.IndexOf(alert, StringComparison.Ordinal) ?? -1;
+        if (index < 0)
             return null;
-        var words = problem![(at + alert.Length)..];
-        return s_ofCertificate.Values.FirstOrDefault(known => words.StartsWith(known, StringComparison.Ordinal));
+        var words = problem![(index + alert.Length)..];
+        return s_certificateAlerts.Values.FirstOrDefault(known => words.StartsWith(known, StringComparison.Ordinal));
     }
 
-    internal static string NameOf(byte alert) =>
-        s_ofCertificate.GetValueOrDefault(alert)
-        ?? s_others.GetValueOrDefault(alert)
+    internal static string GetName(byte alert) =>
+        s_certificateAlerts.GetValueOrDefault(alert)
+        ?? s_otherAlerts.GetValueOrDefault(alert)
         ?? alert.ToString(CultureInfo.InvariantCulture);
 }

@@ -9,10 +9,15 @@ public sealed class TlsClient
     private readonly SslStreamCertificateContext? _certificate;
     private readonly TlsFiles _files;
 
-    private TlsClient(SslContext context, PeerCheck? check, SslStreamCertificateContext? certificate, TlsFiles files)
+    private TlsClient(
+        SslContext context,
+        CertificateVerifier? check,
+        SslStreamCertificateContext? certificate,
+        TlsFiles files
+    )
     {
         Context = context;
-        Check = check;
+        Verifier = check;
         _certificate = certificate;
         _files = files;
     }
@@ -22,25 +27,25 @@ public sealed class TlsClient
 
     /// <summary>The period in which dcp's own certificate is valid; null if there is none.</summary>
     public (DateTimeOffset From, DateTimeOffset To)? Validity =>
-        Certificate is { } own ? (new DateTimeOffset(own.NotBefore), new DateTimeOffset(own.NotAfter)) : null;
+        Certificate is { } local ? (new DateTimeOffset(local.NotBefore), new DateTimeOffset(local.NotAfter)) : null;
 
     internal SslContext Context { get; }
 
     /// <summary>Verifies the server's certificate; null to accept any.</summary>
-    internal PeerCheck? Check { get; }
+    internal CertificateVerifier? Verifier { get; }
 
     /// <summary>The same settings with another client certificate.</summary>
     /// <param name="key">Null if <paramref name="certificate"/> also contains the key.</param>
-    public TlsLoaded<TlsClient> Showing(string certificate, string? key)
+    public TlsLoadResult<TlsClient> WithCertificate(string certificate, string? key)
     {
         List<string> problems = [];
         var loaded = TlsFiles.LoadCertificate(certificate, key, problems);
-        return Create(Check, loaded, _files, problems);
+        return Create(Verifier, loaded, _files, problems);
     }
 
     /// <param name="files">The files with the settings for versions and suites.</param>
-    internal static TlsLoaded<TlsClient> Create(
-        PeerCheck? check,
+    internal static TlsLoadResult<TlsClient> Create(
+        CertificateVerifier? check,
         SslStreamCertificateContext? certificate,
         TlsFiles files,
         List<string> problems
@@ -48,7 +53,7 @@ public sealed class TlsClient
     {
         if (problems.Count > 0)
             return new(null, problems);
-        var context = SslContext.Create(files, certificate, verify: null, problems);
+        var context = SslContext.Create(files, certificate, verifyMode: null, problems);
         return new(context is null ? null : new TlsClient(context, check, certificate, files), problems);
     }
 }

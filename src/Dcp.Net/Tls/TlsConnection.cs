@@ -17,9 +17,9 @@ namespace Dcp.Net.Tls;
 public sealed class TlsConnection : WrappedConnection
 {
     private readonly TlsRecords _records;
-    private readonly byte[]? _ownBinding;
+    private readonly byte[]? _localBinding;
     private SocketError _failure;
-    private bool _isShut;
+    private bool _isShutDown;
 
     /// <param name="engine">An engine after its handshake, which belongs to this connection from now on.</param>
     /// <param name="written">The bytes that the last step of the handshake has sent.</param>
@@ -31,8 +31,8 @@ public sealed class TlsConnection : WrappedConnection
         CipherSuite = engine.CipherSuite;
         ApplicationProtocol = engine.ApplicationProtocol;
         PeerCertificate = engine.PeerCertificate;
-        _ownBinding = binding;
-        _records = RecordsOf(engine, written);
+        _localBinding = binding;
+        _records = CreateRecords(engine, written);
     }
 
     private TlsConnection(Connection inner, TlsState state)
@@ -40,7 +40,7 @@ public sealed class TlsConnection : WrappedConnection
     {
         Protocol = SslProtocols.Tls13;
         CipherSuite = state.Suite;
-        _records = SealedRecords.Of(state);
+        _records = Tls13Records.FromState(state);
     }
 
     /// <summary>The error of the encryption, for the log; null if there is none.</summary>
@@ -61,15 +61,15 @@ public sealed class TlsConnection : WrappedConnection
     /// certificate does not define one.
     /// </summary>
     public byte[]? ServerEndPointBinding =>
-        _ownBinding ?? (PeerCertificate is { } certificate ? ServerEndPoint.Hash(certificate) : null);
+        _localBinding ?? (PeerCertificate is { } certificate ? EndPointBinding.Hash(certificate) : null);
 
     /// <summary>Only with TLS 1.3, because the state of older versions is within OpenSSL.</summary>
-    public override bool CanResume => _records.CanDescribe && Inner.CanResume;
+    public override bool SupportsTakeover => _records.CanExportState && Inner.SupportsTakeover;
 
     /// <summary>
-    /// The state that another process needs to continue with the socket. Available after the connection was given away.
+    /// The state that another process needs to continue with the socket. Available after the connection was handed off.
     /// </summary>
-    public TlsState? StateAtLeaving { get; private set; }
+    public TlsState? HandoffState { get; private set; }
 
     private protected override SocketError Failure => _failure != SocketError.Success ? _failure : Inner.Error;
 
@@ -85,28 +85,28 @@ public sealed class TlsConnection : WrappedConnection
     public static async ValueTask<TlsResult> ConnectAsync(Connection inner, TlsTarget target, TimeSpan timeout) =>
         await new TlsHandshake(inner, SslEngine.Connect(target), binding: null).RunAsync(timeout);
 
-    /// <summary><see cref="Continue"/> can be used on this host.</summary>
-    public static bool CanContinue => OpenSsl.Missing is null;
+    /// <summary><see cref="Import"/> can be used on this host.</summary>
+    public static bool CanImport => OpenSsl.LoadError is null;
 
-    /// <summary>Continues a connection that another process has given away.</summary>
+    /// <summary>Continues a connection that another process has handed off.</summary>
     /// <param name="inner">The socket, with the input that was not decrypted yet.</param>
     /// <param name="input">The data that was decrypted but not read yet.</param>
-    public static TlsConnection Continue(Connection inner, TlsState state, ReadOnlySpan<byte> input)
+    public static TlsConnection Import(Connection inner, TlsState state, ReadOnlySpan<byte> input)
     {
-        if (!CanContinue)
-            throw new NotSupportedException(OpenSsl.Missing);
+        if (!CanImport)
+            throw new NotSupportedException(OpenSsl.LoadError);
         TlsConnection connection = new(inner, state);
         connection.Preload(input);
-        connection.Receive();
+        connection.EnsureReceiving();
         return connection;
     }
 
-    private protected override void DetachDescriptor(Action<int> taken) =>
-        Inner.GiveAway(descriptor =>
+    private protected override void DetachDescriptor(Action<int> onDetached) =>
+        Inner.HandOff(descriptor =>
         {
-            StateAtLeaving = _records.Describe(Inner.Input);
+            HandoffState = _records.ExportState(Inner.Input);
             _records.Dispose();
-            taken(descriptor);
+            onDetached(descriptor);
         });
 
     private protected override bool Pull()
@@ -117,7 +117,7 @@ public sealed class TlsConnection : WrappedConnection
             return false;
         }
 
-        var length = TlsRecord.Measure(Inner.Input);
+        var length = TlsRecord.GetLength(Inner.Input);
         if (length > 0)
             return PullRecord(length);
         if (length < 0)
@@ -139,9 +139,9 @@ public sealed class TlsConnection : WrappedConnection
             return -1;
         if (Inner.IsCongested)
             return 0;
-        if (_isShut)
+        if (_isShutDown)
             return bytes.Length;
-        if (!_records.Seal(bytes.Span, Inner))
+        if (!_records.Encrypt(bytes.Span, Inner))
         {
             Fail(SocketError.ConnectionAborted, _records.Problem!);
             return -1;
@@ -153,10 +153,10 @@ public sealed class TlsConnection : WrappedConnection
 
     private protected override void ShutdownSend()
     {
-        if (_isShut || Failure != SocketError.Success)
+        if (_isShutDown || Failure != SocketError.Success)
             return;
-        _isShut = true;
-        _records.End(Inner);
+        _isShutDown = true;
+        _records.SendCloseNotify(Inner);
         Inner.Flush();
     }
 
@@ -173,19 +173,19 @@ public sealed class TlsConnection : WrappedConnection
     {
         var blocks = Reactor.Blocks;
         var block = blocks.Rent(length);
-        var content = _records.Open(Inner.Input[..length], block.RoomAsSpan, Inner, out var count);
+        var content = _records.Decrypt(Inner.Input[..length], block.FreeSpan, Inner, out var count);
         Inner.Consume(length);
         Inner.Flush();
         if (content == RecordContent.Data)
         {
             block.End = count;
-            Deliver(block.Filled);
+            Deliver(block.WrittenSpan);
         }
 
         blocks.Return(block);
         if (content == RecordContent.End)
             DeliverEnd();
-        else if (content == RecordContent.Broken)
+        else if (content == RecordContent.Invalid)
             Fail(SocketError.ConnectionAborted, _records.Problem!);
         return true;
     }
@@ -195,29 +195,29 @@ public sealed class TlsConnection : WrappedConnection
     /// connection is not needed any more. For a client that has asked for small records, OpenSSL does it, because it
     /// knows their size.
     /// </summary>
-    private static TlsRecords RecordsOf(SslEngine engine, ReadOnlySpan<byte> written)
+    private static TlsRecords CreateRecords(SslEngine engine, ReadOnlySpan<byte> written)
     {
-        var ofServer = engine.ServerSecret;
-        var ofClient = engine.ClientSecret;
+        var serverSecret = engine.ServerSecret;
+        var clientSecret = engine.ClientSecret;
         if (
             engine.Protocol != SslProtocols.Tls13
-            || ofServer.IsEmpty
-            || ofClient.IsEmpty
+            || serverSecret.IsEmpty
+            || clientSecret.IsEmpty
             || engine.HasSmallRecords
             || RecordSuite.Find(engine.CipherSuite) is not { } suite
         )
         {
-            engine.ForgetSecrets();
-            return new LibraryRecords(engine);
+            engine.EraseSecrets();
+            return new OpenSslRecords(engine);
         }
 
         // After its handshake, a server has already sent tickets, encrypted with the same key.
         var isServer = engine.IsAccepting;
         var sent = isServer ? (ulong)TlsRecord.Count(written) : 0;
-        SealedRecords records = new(
+        Tls13Records records = new(
             isServer,
-            new RecordKey(suite, isServer ? ofClient : ofServer, seals: false, sequence: 0),
-            new RecordKey(suite, isServer ? ofServer : ofClient, seals: true, sent)
+            new RecordKey(suite, isServer ? clientSecret : serverSecret, encrypts: false, sequence: 0),
+            new RecordKey(suite, isServer ? serverSecret : clientSecret, encrypts: true, sent)
         );
         engine.Dispose();
         return records;

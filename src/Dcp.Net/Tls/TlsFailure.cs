@@ -20,7 +20,7 @@ public enum TlsFailure
     /// <summary>The other end's certificate is valid, but for another name.</summary>
     Name,
 
-    /// <summary>The other end has refused the connection, with a reason.</summary>
+    /// <summary>The other end has rejected the connection, with a reason.</summary>
     Alert,
 
     /// <summary>There is no common version or cipher, or a message was invalid.</summary>

@@ -34,7 +34,7 @@ public sealed record TlsFiles
     /// dcp encrypts the records of TLS 1.3 itself, which uses less CPU and memory, and allows another process to take a
     /// connection over. Otherwise OpenSSL does it, and does not reveal the keys.
     /// </summary>
-    public bool SealsRecords { get; init; } = !FipsMode.IsOn;
+    public bool UsesBuiltinRecords { get; init; } = !FipsMode.IsOn;
 
     /// <summary>
     /// The curves for the key exchange by OpenSSL's names, separated by colons; null leaves them to the system.
@@ -43,14 +43,14 @@ public sealed record TlsFiles
 
     public TlsDh Dh { get; init; } = TlsDh.Automatic;
 
-    /// <summary>The accepting side's answer to a client that names its protocol (ALPN); null ignores it.</summary>
+    /// <summary>The accepting side's response to a client that names its protocol (ALPN); null ignores it.</summary>
     public SslApplicationProtocol? Protocol { get; init; }
 
     /// <summary>Loads an accepting side, which all its connections share.</summary>
     /// <param name="requireClientCertificate">Clients must have a certificate from the authorities.</param>
-    /// <param name="askClientCertificate">Clients are asked for a certificate. It must be from the authorities, but may
-    /// be missing.</param>
-    public TlsLoaded<TlsServer> LoadServer(bool requireClientCertificate, bool askClientCertificate = false)
+    /// <param name="requestClientCertificate">Clients are asked for a certificate. It must be from the authorities, but
+    /// may be missing.</param>
+    public TlsLoadResult<TlsServer> LoadServer(bool requireClientCertificate, bool requestClientCertificate = false)
     {
         List<string> problems = [];
         if (Certificate is null)
@@ -59,18 +59,18 @@ public sealed record TlsFiles
         var authorities = LoadAuthorities(problems);
         if (problems.Count > 0)
             return new(null, problems);
-        var verify =
+        var verifyMode =
             requireClientCertificate ? OpenSsl.VerifyPeer | OpenSsl.FailWithoutCertificate
-            : askClientCertificate ? OpenSsl.VerifyPeer
+            : requestClientCertificate ? OpenSsl.VerifyPeer
             : OpenSsl.VerifyNone;
-        var context = SslContext.Create(this, certificate, verify, problems);
+        var context = SslContext.Create(this, certificate, verifyMode, problems);
         return context is null
             ? new(null, problems)
             : new(
                 new TlsServer(
                     context,
                     certificate!.TargetCertificate,
-                    new PeerCheck(TlsCheck.Authority, authorities, ofServer: false),
+                    new CertificateVerifier(TlsVerifyMode.Authority, authorities, isServerCertificate: false),
                     Protocol
                 ),
                 problems
@@ -78,20 +78,20 @@ public sealed record TlsFiles
     }
 
     /// <summary>Loads only the certificate, for .NET's own servers.</summary>
-    public TlsLoaded<SslStreamCertificateContext> LoadCertificate()
+    public TlsLoadResult<SslStreamCertificateContext> LoadCertificate()
     {
         List<string> problems = [];
         return new(LoadCertificate(Certificate, Key, problems), problems);
     }
 
     /// <summary>Loads the connecting side.</summary>
-    public TlsLoaded<TlsClient> LoadClient(TlsCheck check)
+    public TlsLoadResult<TlsClient> LoadClient(TlsVerifyMode check)
     {
         List<string> problems = [];
         var certificate = LoadCertificate(Certificate, Key, problems);
         var authorities = LoadAuthorities(problems);
         return TlsClient.Create(
-            check == TlsCheck.None ? null : new PeerCheck(check, authorities, ofServer: true),
+            check == TlsVerifyMode.None ? null : new CertificateVerifier(check, authorities, isServerCertificate: true),
             certificate,
             this,
             problems
@@ -99,7 +99,7 @@ public sealed record TlsFiles
     }
 
     /// <summary>Never uses the network, because a handshake must not depend on another company's server.</summary>
-    internal static X509ChainPolicy PolicyOf(X509Certificate2Collection? authorities)
+    internal static X509ChainPolicy CreateChainPolicy(X509Certificate2Collection? authorities)
     {
         X509ChainPolicy policy = new()
         {

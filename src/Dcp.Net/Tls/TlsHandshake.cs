@@ -11,21 +11,21 @@ namespace Dcp.Net.Tls;
 /// </summary>
 internal sealed class TlsHandshake
 {
-    private const string NoCertificate = "peer did not return a certificate";
+    private const string NoCertificateMessage = "peer did not return a certificate";
 
     /// <summary>
     /// In TLS 1.3, a record with fewer bytes contains neither a certificate nor a signature. Handling it takes less
     /// time than a change of threads.
     /// </summary>
-    private const int ShortRecord = 80;
+    private const int MaxInlineRecordSize = 80;
 
     private readonly Connection _inner;
     private readonly Signal _activity;
     private readonly SslEngine _engine;
     private readonly byte[]? _binding;
     private readonly ArrayBufferWriter<byte> _written = new();
-    private bool _late;
-    private bool _isForeign;
+    private bool _timedOut;
+    private bool _isNotTls;
 
     /// <param name="binding">The binding of dcp's own certificate, for the accepting side.</param>
     internal TlsHandshake(Connection inner, SslEngine engine, byte[]? binding)
@@ -39,8 +39,8 @@ internal sealed class TlsHandshake
 
     internal async Task<TlsResult> RunAsync(TimeSpan timeout)
     {
-        var timer = timeout > TimeSpan.Zero ? _inner.Reactor.Schedule(timeout, OnLate) : null;
-        var result = await ShakeAsync();
+        var timer = timeout > TimeSpan.Zero ? _inner.Reactor.Schedule(timeout, OnTimeout) : null;
+        var result = await HandshakeAsync();
         timer?.Cancel();
         if (result.Connection is not null)
             return result;
@@ -49,47 +49,47 @@ internal sealed class TlsHandshake
         return result;
     }
 
-    private void OnLate()
+    private void OnTimeout()
     {
-        _late = true;
+        _timedOut = true;
         _activity.Set();
     }
 
-    private async Task<TlsResult> ShakeAsync()
+    private async Task<TlsResult> HandshakeAsync()
     {
         byte[]? record = [];
-        if (_engine.IsAccepting && (record = await ListenAsync(isFirst: true)) is null)
-            return Silence();
+        if (_engine.IsAccepting && (record = await ReadRecordAsync(isFirst: true)) is null)
+            return NoRecordFailure();
         while (true)
         {
             _written.ResetWrittenCount();
-            var isOver =
-                record.Length is > 0 and <= ShortRecord && _engine.Protocol == SslProtocols.Tls13
-                    ? _engine.Shake(record, _written)
-                    : await _inner.Reactor.OffloadAsync(() => _engine.Shake(record, _written));
+            var isComplete =
+                record.Length is > 0 and <= MaxInlineRecordSize && _engine.Protocol == SslProtocols.Tls13
+                    ? _engine.Handshake(record, _written)
+                    : await _inner.Reactor.OffloadAsync(() => _engine.Handshake(record, _written));
             _inner.Write(_written.WrittenSpan);
             _inner.Flush();
-            if (isOver is null)
-                return Explain();
-            if (isOver.Value)
+            if (isComplete is null)
+                return DescribeFailure();
+            if (isComplete.Value)
                 break;
-            if ((record = await ListenAsync(isFirst: false)) is null)
-                return Silence();
+            if ((record = await ReadRecordAsync(isFirst: false)) is null)
+                return NoRecordFailure();
         }
 
         TlsConnection connection = new(_inner, _engine, _written.WrittenSpan, _binding);
-        connection.Receive();
+        connection.EnsureReceiving();
         return new TlsResult(connection, TlsFailure.None, null);
     }
 
     /// <summary>Receives one record. Null if there is none.</summary>
-    private async Task<byte[]?> ListenAsync(bool isFirst)
+    private async Task<byte[]?> ReadRecordAsync(bool isFirst)
     {
         while (true)
         {
-            var length = TlsRecord.Measure(_inner.Input);
-            _isForeign = length < 0 || (isFirst && !TlsRecord.CanBegin(_inner.Input));
-            if (_isForeign || (length == 0 && (_late || !_inner.IsAlive)))
+            var length = TlsRecord.GetLength(_inner.Input);
+            _isNotTls = length < 0 || (isFirst && !TlsRecord.IsHandshakeStart(_inner.Input));
+            if (_isNotTls || (length == 0 && (_timedOut || !_inner.IsAlive)))
                 return null;
             if (length > 0)
             {
@@ -103,26 +103,26 @@ internal sealed class TlsHandshake
     }
 
     /// <summary>The reason why no record has arrived.</summary>
-    private TlsResult Silence()
+    private TlsResult NoRecordFailure()
     {
-        if (_late)
+        if (_timedOut)
             return TlsResult.Failed(TlsFailure.Timeout, "the TLS handshake timed out");
         if (_inner.Error != SocketError.Success)
             return TlsResult.Failed(
                 TlsFailure.Closed,
                 $"the connection was lost during the TLS handshake: {_inner.Error}"
             );
-        return _isForeign
+        return _isNotTls
             ? TlsResult.Failed(TlsFailure.NotTls, "the peer is not using TLS")
             : TlsResult.Failed(TlsFailure.Closed, "the connection was closed during the TLS handshake");
     }
 
-    private TlsResult Explain()
+    private TlsResult DescribeFailure()
     {
-        if (_engine.Verdict is { Failure: not TlsFailure.None, Text: { } text } verdict)
-            return TlsResult.Failed(verdict.Failure, text);
+        if (_engine.VerifyResult is { Failure: not TlsFailure.None, Message: { } text } verifyResult)
+            return TlsResult.Failed(verifyResult.Failure, text);
         var problem = _engine.Problem!;
-        if (problem.Contains(NoCertificate, StringComparison.Ordinal))
+        if (problem.Contains(NoCertificateMessage, StringComparison.Ordinal))
             return TlsResult.Failed(TlsFailure.Certificate, "no certificate was presented");
         return TlsResult.Failed(
             problem.Contains("alert", StringComparison.OrdinalIgnoreCase) ? TlsFailure.Alert : TlsFailure.Protocol,

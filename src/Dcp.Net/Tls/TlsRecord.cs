@@ -6,41 +6,41 @@ namespace Dcp.Net.Tls;
 internal static class TlsRecord
 {
     /// <summary>Limit of data in one record, in bytes.</summary>
-    internal const int MaxPlain = 16 * 1024;
+    internal const int MaxPlaintextSize = 16 * 1024;
 
-    internal const int Header = 5;
+    internal const int HeaderSize = 5;
 
     /// <summary>The length of the authentication tag that the suites of TLS 1.3 add.</summary>
-    internal const int Tag = 16;
+    internal const int TagSize = 16;
 
     /// <summary>The longest body in TLS 1.3.</summary>
-    internal const int MaxSealed = MaxPlain + 256;
+    internal const int MaxCiphertextSize = MaxPlaintextSize + 256;
 
-    private const int MaxBody = MaxPlain + 2048;
+    private const int MaxBodySize = MaxPlaintextSize + 2048;
     private const byte FirstType = 20;
     private const byte LastType = 23;
     private const byte Handshake = 22;
 
     /// <summary>The length of the first record with its header; 0 if it is incomplete; -1 if this is not TLS.</summary>
-    internal static int Measure(ReadOnlySpan<byte> bytes)
+    internal static int GetLength(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > 0 && bytes[0] is < FirstType or > LastType)
             return -1;
         if (bytes.Length > 1 && bytes[1] != 3)
             return -1;
-        if (bytes.Length < Header)
+        if (bytes.Length < HeaderSize)
             return 0;
         var body = BinaryPrimitives.ReadUInt16BigEndian(bytes[3..]);
-        if (body > MaxBody)
+        if (body > MaxBodySize)
             return -1;
-        return bytes.Length >= Header + body ? Header + body : 0;
+        return bytes.Length >= HeaderSize + body ? HeaderSize + body : 0;
     }
 
     /// <summary>The number of complete records.</summary>
     internal static int Count(ReadOnlySpan<byte> bytes)
     {
         var count = 0;
-        for (var length = Measure(bytes); length > 0; length = Measure(bytes))
+        for (var length = GetLength(bytes); length > 0; length = GetLength(bytes))
         {
             bytes = bytes[length..];
             count++;
@@ -50,5 +50,5 @@ internal static class TlsRecord
     }
 
     /// <summary>The bytes may be the beginning of a connection: the first record belongs to a handshake.</summary>
-    internal static bool CanBegin(ReadOnlySpan<byte> bytes) => bytes.Length == 0 || bytes[0] == Handshake;
+    internal static bool IsHandshakeStart(ReadOnlySpan<byte> bytes) => bytes.Length == 0 || bytes[0] == Handshake;
 }

@@ -9,32 +9,32 @@ internal abstract class TlsRecords : IDisposable
     /// <summary>The error, for the log.</summary>
     internal string? Problem { get; private protected set; }
 
-    /// <summary>Describes the complete state for another process; null if that is not possible now.</summary>
+    /// <summary>Exports the complete state for another process; null if that is not possible now.</summary>
     /// <param name="input">The received bytes that were not decrypted yet.</param>
-    internal virtual TlsState? Describe(ReadOnlySpan<byte> input) => null;
+    internal virtual TlsState? ExportState(ReadOnlySpan<byte> input) => null;
 
-    /// <summary><see cref="Describe"/> has a result.</summary>
-    internal virtual bool CanDescribe => false;
+    /// <summary><see cref="ExportState"/> has a result.</summary>
+    internal virtual bool CanExportState => false;
 
     /// <summary>Decrypts one whole record.</summary>
     /// <param name="target">At least as large as the record.</param>
-    /// <param name="answer">The connection to the other end, for answers that TLS itself requires.</param>
+    /// <param name="output">The connection to the other end, for replies that TLS itself requires.</param>
     /// <param name="count">The number of data bytes in <paramref name="target"/>.</param>
-    internal abstract RecordContent Open(
+    internal abstract RecordContent Decrypt(
         ReadOnlySpan<byte> record,
         Span<byte> target,
-        Connection answer,
+        Connection output,
         out int count
     );
 
     /// <summary>Tells the other end that it has sent an invalid record.</summary>
-    internal abstract void Reject(ReadOnlySpan<byte> input, Connection answer);
+    internal abstract void Reject(ReadOnlySpan<byte> input, Connection output);
 
     /// <summary>Encrypts data into a connection's output. False if the connection is broken.</summary>
-    internal abstract bool Seal(ReadOnlySpan<byte> bytes, Connection to);
+    internal abstract bool Encrypt(ReadOnlySpan<byte> bytes, Connection output);
 
     /// <summary>Reports the end of the data (close_notify).</summary>
-    internal abstract void End(Connection to);
+    internal abstract void SendCloseNotify(Connection output);
 
     public abstract void Dispose();
 }

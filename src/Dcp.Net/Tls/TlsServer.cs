@@ -11,15 +11,15 @@ public sealed class TlsServer
     internal TlsServer(
         SslContext context,
         X509Certificate2 certificate,
-        PeerCheck? check,
+        CertificateVerifier? verifier,
         SslApplicationProtocol? protocol
     )
     {
         Context = context;
-        Check = check;
+        Verifier = verifier;
         Protocol = protocol;
         _certificate = certificate;
-        Binding = ServerEndPoint.Hash(certificate);
+        Binding = EndPointBinding.Hash(certificate);
     }
 
     /// <summary>The period in which dcp's own certificate is valid.</summary>
@@ -28,7 +28,7 @@ public sealed class TlsServer
 
     internal SslContext Context { get; }
 
-    internal PeerCheck? Check { get; }
+    internal CertificateVerifier? Verifier { get; }
 
     internal SslApplicationProtocol? Protocol { get; }
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -55,12 +55,12 @@ internal sealed unsafe class BufferRing : IDisposable
         Publish();
     }
 
-    internal byte* Address(ushort id) => _buffers + ((nint)id * _size);
+    internal byte* GetAddress(ushort id) => _buffers + ((nint)id * _size);
 
     internal void Return(ushort id)
     {
         ref var entry = ref _entries[_tail++ & _mask];
-        entry.Address = (ulong)Address(id);
+        entry.Address = (ulong)GetAddress(id);
         entry.Length = (uint)_size;
         entry.Id = id;
     }

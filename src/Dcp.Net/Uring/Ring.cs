@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -18,7 +18,7 @@ internal sealed unsafe class Ring : IDisposable
         | UringAbi.SetupDeferTaskRun
         | UringAbi.SetupRingDisabled;
 
-    private const uint NeededFeatures =
+    private const uint RequiredFeatures =
         UringAbi.FeatureSingleMmap | UringAbi.FeatureNoDrop | UringAbi.FeatureExtArg | UringAbi.FeatureCqeSkip;
 
     private readonly int _fd;
@@ -41,16 +41,16 @@ internal sealed unsafe class Ring : IDisposable
     private uint _tail;
     private int _enterFd;
     private uint _enterFlags;
-    private int _registrant;
+    private int _registeredThreadId;
 
     /// <exception cref="UringException">The kernel does not allow such a ring.</exception>
     internal Ring(uint sqEntries, uint cqEntries)
     {
         UringParams parameters = new() { CqEntries = cqEntries, Flags = SetupFlags };
-        _fd = (int)Libc.Setup(UringAbi.SysSetup, sqEntries, &parameters);
+        _fd = (int)Libc.UringSetup(UringAbi.SysSetup, sqEntries, &parameters);
         if (_fd < 0)
             throw new UringException("io_uring_setup", Marshal.GetLastSystemError());
-        if ((parameters.Features & NeededFeatures) != NeededFeatures)
+        if ((parameters.Features & RequiredFeatures) != RequiredFeatures)
         {
             _ = Libc.Close(_fd);
             throw new UringException("io_uring features", Errno.NotSupported);
@@ -85,11 +85,11 @@ internal sealed unsafe class Ring : IDisposable
     }
 
     /// <summary>The number of calls of <c>io_uring_enter</c>.</summary>
-    internal long Enters { get; private set; }
+    internal long EnterCount { get; private set; }
 
     /// <summary>
     /// The kernel has handled every entry, and the completions of those that ended at once are in the queue: none is
-    /// waiting for room there.
+    /// waiting for space there.
     /// </summary>
     internal bool IsSettled =>
         Volatile.Read(ref *_sqHead) == _tail && (Volatile.Read(ref *_sqFlags) & UringAbi.SqCompletionsOverflow) == 0;
@@ -100,26 +100,26 @@ internal sealed unsafe class Ring : IDisposable
         Register(UringAbi.RegisterEnableRings, null, 0, "IORING_REGISTER_ENABLE_RINGS");
         RingFdUpdate update = new() { Offset = uint.MaxValue, Fd = (ulong)_fd };
 
-        // Saves the kernel a search in the process's file table on every call. A thread has 16 such places, so a
+        // Saves the kernel a search in the process's file table on every call. A thread has 16 such slots, so a
         // failure does not matter.
-        if (Libc.Register(UringAbi.SysRegister, _fd, UringAbi.RegisterRingFds, &update, 1) != 1)
+        if (Libc.UringRegister(UringAbi.SysRegister, _fd, UringAbi.RegisterRingFds, &update, 1) != 1)
             return;
         _enterFd = (int)update.Offset;
         _enterFlags = UringAbi.EnterRegisteredRing;
-        _registrant = Environment.CurrentManagedThreadId;
+        _registeredThreadId = Environment.CurrentManagedThreadId;
     }
 
     /// <exception cref="UringException">The kernel has refused.</exception>
-    internal void Register(uint operation, void* argument, uint count, string what)
+    internal void Register(uint operation, void* argument, uint count, string operationName)
     {
-        if (Libc.Register(UringAbi.SysRegister, _fd, operation, argument, count) < 0)
-            throw new UringException(what, Marshal.GetLastSystemError());
+        if (Libc.UringRegister(UringAbi.SysRegister, _fd, operation, argument, count) < 0)
+            throw new UringException(operationName, Marshal.GetLastSystemError());
     }
 
     /// <summary>
     /// An empty entry, which the next <see cref="Enter"/> submits. If the queue is full, it is submitted first.
     /// </summary>
-    internal ref Sqe Next()
+    internal ref Sqe GetSqe()
     {
         for (var attempt = 0; _tail - Volatile.Read(ref *_sqHead) >= _sqEntries; attempt++)
         {
@@ -134,22 +134,22 @@ internal sealed unsafe class Ring : IDisposable
     }
 
     /// <summary>
-    /// Submits the prepared entries, and waits for <paramref name="wait"/> completions, at most
-    /// <paramref name="timeout"/> nanoseconds (negative: without limit). Returns the kernel's answer: a count, or a
+    /// Submits the prepared entries, and waits for <paramref name="minComplete"/> completions, at most
+    /// <paramref name="timeout"/> nanoseconds (negative: without limit). Returns the kernel's result: a count, or a
     /// negative errno.
     /// </summary>
-    internal int Enter(uint wait, long timeout)
+    internal int Enter(uint minComplete, long timeout)
     {
         Volatile.Write(ref *_sqTail, _tail);
         var submit = _tail - Volatile.Read(ref *_sqHead);
         KernelTimespec time = new() { Seconds = timeout / 1_000_000_000, Nanoseconds = timeout % 1_000_000_000 };
-        GetEventsArgument argument = new() { Timeout = timeout < 0 || wait == 0 ? 0 : (ulong)&time };
-        Enters++;
-        var result = Libc.Enter(
+        GetEventsArgument argument = new() { Timeout = timeout < 0 || minComplete == 0 ? 0 : (ulong)&time };
+        EnterCount++;
+        var result = Libc.UringEnter(
             UringAbi.SysEnter,
             _enterFd,
             submit,
-            wait,
+            minComplete,
             UringAbi.EnterGetEvents | UringAbi.EnterExtArg | _enterFlags,
             &argument,
             sizeof(GetEventsArgument)
@@ -158,20 +158,20 @@ internal sealed unsafe class Ring : IDisposable
     }
 
     /// <summary>The available completions: indices from head (inclusive) to tail.</summary>
-    internal (uint Head, uint Tail) Completed() => (*_cqHead, Volatile.Read(ref *_cqTail));
+    internal (uint Head, uint Tail) GetCompletionRange() => (*_cqHead, Volatile.Read(ref *_cqTail));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal Cqe Completion(uint index) => _cqes[index & _cqMask];
+    internal Cqe GetCqe(uint index) => _cqes[index & _cqMask];
 
-    /// <summary>Returns the room of completions before <paramref name="head"/> to the kernel.</summary>
-    internal void Release(uint head) => Volatile.Write(ref *_cqHead, head);
+    /// <summary>Returns the slots of completions before <paramref name="head"/> to the kernel.</summary>
+    internal void AdvanceCq(uint head) => Volatile.Write(ref *_cqHead, head);
 
     public void Dispose()
     {
-        // If the thread has ended, its place is already free.
+        // If the thread has ended, its slot is already free.
         RingFdUpdate update = new() { Offset = (uint)_enterFd };
-        if (_registrant == Environment.CurrentManagedThreadId)
-            _ = Libc.Register(UringAbi.SysRegister, _fd, UringAbi.UnregisterRingFds, &update, 1);
+        if (_registeredThreadId == Environment.CurrentManagedThreadId)
+            _ = Libc.UringRegister(UringAbi.SysRegister, _fd, UringAbi.UnregisterRingFds, &update, 1);
         _ = Libc.Unmap(_sqesMap, _sqesLength);
         _ = Libc.Unmap(_rings, _ringsLength);
         _ = Libc.Close(_fd);

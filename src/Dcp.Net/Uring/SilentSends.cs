@@ -1,4 +1,4 @@
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -12,13 +12,13 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
     private int _count;
 
     /// <summary>Another operation waits for one of them, so the reactor must not sleep before it is settled.</summary>
-    internal bool AreAwaited
+    internal bool HasWaiter
     {
         get
         {
             foreach (var entry in _entries.AsSpan(0, _count))
             {
-                if (entry.Connection.AwaitsSilent(entry.Number))
+                if (entry.Connection.NeedsSilentCompletion(entry.SendId))
                     return true;
             }
 
@@ -27,35 +27,35 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
     }
 
     /// <summary>Notes a connection's prepared send with this number.</summary>
-    internal void Add(UringConnection connection, uint number)
+    internal void Add(UringConnection connection, uint sendId)
     {
         if (_count == _entries.Length)
             Array.Resize(ref _entries, _count * 2);
-        _entries[_count++] = new Entry(connection, number);
+        _entries[_count++] = new Entry(connection, sendId);
     }
 
     /// <summary>
     /// Settles the sends after the system call, before its completions are handled. Those that have failed have a
     /// completion, and the others have succeeded.
     /// </summary>
-    internal void Settle()
+    internal void CompleteAll()
     {
         if (_count == 0 || !ring.IsSettled)
             return;
-        var (head, tail) = ring.Completed();
+        var (head, tail) = ring.GetCompletionRange();
         for (; head != tail; head++)
         {
-            var token = ring.Completion(head).UserData;
+            var token = ring.GetCqe(head).UserData;
             if ((UringOperation)(byte)token == UringOperation.Send)
-                (slots.Find(token) as UringConnection)?.SilentFailed();
+                (slots.Find(token) as UringConnection)?.OnSilentSendFailed();
         }
 
         var count = _count;
         for (var i = 0; i < count; i++)
         {
-            var (connection, number) = _entries[i];
+            var (connection, sendId) = _entries[i];
             _entries[i] = default;
-            connection.SilentSent(number);
+            connection.OnSilentSent(sendId);
         }
 
         _count -= count;
@@ -64,5 +64,5 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
             _entries.AsSpan(count, _count).CopyTo(_entries);
     }
 
-    private readonly record struct Entry(UringConnection Connection, uint Number);
+    private readonly record struct Entry(UringConnection Connection, uint SendId);
 }

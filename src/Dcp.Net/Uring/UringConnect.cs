@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -13,8 +13,8 @@ internal sealed unsafe class UringConnect : ICompletionHandler
     private readonly ulong _token;
     private readonly byte[] _address;
     private readonly TaskCompletionSource<ConnectResult> _result = new();
-    private ReactorTimer? _timer;
-    private SocketError? _reason;
+    private ReactorTimer? _timeoutTimer;
+    private SocketError? _cancelReason;
 
     private UringConnect(UringReactor reactor, int fd, SocketAddress address)
     {
@@ -50,23 +50,23 @@ internal sealed unsafe class UringConnect : ICompletionHandler
         return new(connect._result.Task);
     }
 
-    void ICompletionHandler.Complete(UringOperation operation, int result, uint flags)
+    void ICompletionHandler.OnCompleted(UringOperation operation, int result, uint flags)
     {
-        _timer?.Cancel();
+        _timeoutTimer?.Cancel();
         _reactor.RemoveSlot(_token);
         if (result < 0)
         {
             _ = Libc.Close(_fd);
-            _result.SetResult(ConnectResult.Failed(_reason ?? Errno.ToSocketError(-result)));
+            _result.SetResult(ConnectResult.Failed(_cancelReason ?? Errno.ToSocketError(-result)));
             return;
         }
 
         UringConnection connection = new(_reactor, _fd, _family);
-        connection.Receive();
+        connection.EnsureReceiving();
         _result.SetResult(ConnectResult.Connected(connection));
     }
 
-    void ICompletionHandler.CancelFailed(UringOperation operation) => _reactor.Cancel(_token, operation);
+    void ICompletionHandler.OnCancelFailed(UringOperation operation) => _reactor.Cancel(_token, operation);
 
     void ICompletionHandler.Abandon() => Cancel(SocketError.OperationAborted);
 
@@ -77,14 +77,14 @@ internal sealed unsafe class UringConnect : ICompletionHandler
             sqe.Address = (ulong)address;
         sqe.Offset = (ulong)_address.Length;
         if (timeout > TimeSpan.Zero)
-            _timer = _reactor.Schedule(timeout, () => Cancel(SocketError.TimedOut));
+            _timeoutTimer = _reactor.Schedule(timeout, () => Cancel(SocketError.TimedOut));
     }
 
     private void Cancel(SocketError reason)
     {
-        if (_reason is not null)
+        if (_cancelReason is not null)
             return;
-        _reason = reason;
+        _cancelReason = reason;
         _reactor.Cancel(_token, UringOperation.Connect);
     }
 }

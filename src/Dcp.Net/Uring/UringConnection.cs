@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -22,13 +22,13 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     /// <summary>
     /// The length of the pending send if it only has a completion when it fails, otherwise 0; and its number.
     /// </summary>
-    private int _silent;
-    private uint _sends;
-    private bool _isFull;
+    private int _silentLength;
+    private uint _sendId;
+    private bool _isSendBufferFull;
     private bool _closing;
     private EndPoint? _remote;
     private EndPoint? _local;
-    private Libc.Credentials? _peer;
+    private Libc.Credentials? _peerCredentials;
 
     internal UringConnection(UringReactor reactor, int fd, AddressFamily family)
         : base(reactor)
@@ -39,70 +39,72 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         Attach();
     }
 
-    private protected override EndPoint? PeerEndPoint => _remote ??= SocketNames.Remote(_fd, _family);
+    private protected override EndPoint? PeerEndPoint => _remote ??= SocketAddresses.GetRemote(_fd, _family);
 
-    public override EndPoint? LocalEndPoint => _local ??= SocketNames.Local(_fd, _family);
+    public override EndPoint? LocalEndPoint => _local ??= SocketAddresses.GetLocal(_fd, _family);
 
-    public override uint? PeerUserId => Peer?.UserId;
+    public override uint? PeerUserId => PeerCredentials?.UserId;
 
-    public override int? PeerProcessId => Peer?.ProcessId;
+    public override int? PeerProcessId => PeerCredentials?.ProcessId;
 
-    private Libc.Credentials? Peer => _family == AddressFamily.Unix ? _peer ??= SocketNames.Peer(_fd) : null;
+    private Libc.Credentials? PeerCredentials =>
+        _family == AddressFamily.Unix ? _peerCredentials ??= SocketAddresses.GetPeerCredentials(_fd) : null;
 
     /// <summary>The descriptor; -1 once it is closed.</summary>
     internal int Handle => _fd;
 
     public override int Descriptor => _fd;
 
-    public override bool CanGiveAway => !IsReleased;
+    public override bool CanHandOff => !IsReleased;
 
     private bool IsReleased => _fd < 0;
 
     /// <summary>There is something to do as soon as the silent send with this number is complete.</summary>
-    internal bool AwaitsSilent(uint number) => IsSilent(number) && (IsReleased || AwaitsSend(_silent));
+    internal bool NeedsSilentCompletion(uint sendId) =>
+        IsSilentSend(sendId) && (IsReleased || NeedsSendCompletion(_silentLength));
 
     /// <summary>Handles the success of the silent send with this number.</summary>
-    internal void SilentSent(uint number)
+    internal void OnSilentSent(uint sendId)
     {
-        if (IsSilent(number))
-            Sent(_silent);
+        if (IsSilentSend(sendId))
+            OnSendCompleted(_silentLength);
     }
 
     /// <summary>Handles the failure of the pending silent send. Its completion in the queue has the reason.</summary>
-    internal void SilentFailed()
+    internal void OnSilentSendFailed()
     {
-        if (_silent == 0)
+        if (_silentLength == 0)
             return;
-        _isFull = true;
-        _silent = 0;
+        _isSendBufferFull = true;
+        _silentLength = 0;
     }
 
-    private bool IsSilent(uint number) => _silent > 0 && _sends == number;
+    private bool IsSilentSend(uint sendId) => _silentLength > 0 && _sendId == sendId;
 
-    public void Complete(UringOperation operation, int result, uint flags)
+    public void OnCompleted(UringOperation operation, int result, uint flags)
     {
         switch (operation)
         {
             case UringOperation.Receive:
-                Received(result, flags);
+                OnReceiveCompleted(result, flags);
                 break;
             case UringOperation.Send:
-                SilentFailed();
-                Sent(result);
+                OnSilentSendFailed();
+                OnSendCompleted(result);
                 break;
             case UringOperation.Close:
                 _closing = false;
-                ForgetIfDone();
+                RemoveSlotIfDone();
                 break;
         }
     }
 
-    void ICompletionHandler.CancelFailed(UringOperation operation)
+    void ICompletionHandler.OnCancelFailed(UringOperation operation)
     {
         // It was neither complete nor waiting, because the kernel was just trying it again.
-        var wanted =
+        var shouldCancel =
             operation == UringOperation.Receive ? _receiving && (_stopping || IsReleased) : _sending && IsReleased;
-        if (wanted)
+        if (shouldCancel)
             _reactor.Cancel(_token, operation);
     }
 
@@ -115,7 +117,7 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     private protected override void StartReceive()
     {
         _stopping = false;
-        Arm();
+        SubmitReceive();
     }
 
     private protected override void StopReceive()
@@ -133,9 +135,9 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         sqe.Length = (uint)block.Length;
         sqe.OpFlags = UringAbi.MsgNoSignal | UringAbi.MsgWaitAll;
         _sending = true;
-        if (_isFull)
+        if (_isSendBufferFull)
         {
-            _isFull = false;
+            _isSendBufferFull = false;
             return;
         }
 
@@ -143,8 +145,8 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         // same call.
         sqe.Flags = UringAbi.SqeSkipSuccess;
         sqe.OpFlags |= UringAbi.MsgDontWait;
-        _silent = block.Length;
-        _reactor.AddSilent(this, ++_sends);
+        _silentLength = block.Length;
+        _reactor.AddSilentSend(this, ++_sendId);
     }
 
     /// <summary>A direct system call, because io_uring would use a worker thread for it.</summary>
@@ -153,7 +155,7 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     private protected override void Release()
     {
         if (Error == SocketError.OperationAborted && _family != AddressFamily.Unix)
-            Descriptors.ResetOnClose(_fd);
+            SocketDescriptor.ResetOnClose(_fd);
 
         if (_receiving)
             _reactor.Cancel(_token, UringOperation.Receive);
@@ -168,9 +170,9 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     {
         Debug.Assert(!_receiving && !_sending && !_closing, "operations are under way");
         // The reactor may still have the last send among its silent ones, and must not take the next one for it.
-        _sends++;
+        _sendId++;
         _reactor.RemoveSlot(_token);
-        _reactor.CountConnection(-1);
+        _reactor.AddConnectionCount(-1);
     }
 
     private protected override int DetachDescriptor()
@@ -187,10 +189,10 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     {
         _reactor = (UringReactor)Reactor;
         _token = _reactor.AddSlot(this);
-        _reactor.CountConnection(1);
+        _reactor.AddConnectionCount(1);
     }
 
-    private void Arm()
+    private void SubmitReceive()
     {
         ref var sqe = ref _reactor.Prepare(UringAbi.OpReceive, _fd, _token, UringOperation.Receive);
         sqe.Flags = UringAbi.SqeBufferSelect;
@@ -200,7 +202,7 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         _receiving = true;
     }
 
-    private void Received(int result, uint flags)
+    private void OnReceiveCompleted(int result, uint flags)
     {
         if ((flags & UringAbi.CqeMore) == 0)
             _receiving = false;
@@ -208,37 +210,37 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         {
             var buffer = (ushort)(flags >> UringAbi.CqeBufferShift);
             if (!IsReleased)
-                OnReceived(_reactor.Buffers.Address(buffer), result);
+                OnReceived(_reactor.Buffers.GetAddress(buffer), result);
             _reactor.Buffers.Return(buffer);
         }
 
         if (_receiving)
             return;
         if (IsReleased)
-            ForgetIfDone();
+            RemoveSlotIfDone();
         else if (result == 0)
             OnInputEnded();
-        else if (result < 0 && !IsPassing(-result))
+        else if (result < 0 && !IsTransient(-result))
             OnFailed(Errno.ToSocketError(-result), sending: false);
         else if (_stopping)
             OnReceiveStopped();
         else
-            Arm();
+            SubmitReceive();
     }
 
     /// <summary>
     /// The receive has ended because of the ring, not the connection: there was no buffer until the next turn, or dcp
     /// has cancelled it.
     /// </summary>
-    private bool IsPassing(int errno) =>
+    private bool IsTransient(int errno) =>
         errno is Errno.NoBuffers or Errno.Interrupted or Errno.Again || (errno == Errno.Canceled && _stopping);
 
-    private void Sent(int result)
+    private void OnSendCompleted(int result)
     {
         // Checked before the report, because a quiet connection may move to another thread during it.
         var released = IsReleased;
         _sending = false;
-        _silent = 0;
+        _silentLength = 0;
         if (result == -Errno.Again)
             result = 0;
         if (result >= 0)
@@ -246,14 +248,14 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         else
             OnFailed(Errno.ToSocketError(-result), sending: true);
         if (released)
-            ForgetIfDone();
+            RemoveSlotIfDone();
     }
 
-    private void ForgetIfDone()
+    private void RemoveSlotIfDone()
     {
         if (_receiving || _sending || _closing)
             return;
         _reactor.RemoveSlot(_token);
-        _reactor.CountConnection(-1);
+        _reactor.AddConnectionCount(-1);
     }
 }

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -11,48 +11,48 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
 {
     private readonly UringReactor _reactor;
     private readonly AddressFamily _family;
-    private readonly int _firstOfTheLast;
+    private readonly int _multishotCeiling;
     private ulong _token;
     private bool _accepting;
-    private bool _oneByOne;
+    private bool _isSingleShot;
 
     internal UringListener(
         UringTransport transport,
         Socket socket,
         ListenSettings settings,
-        Action<Connection> accepted
+        Action<Connection> onAccepted
     )
-        : base(transport, socket, settings, accepted)
+        : base(transport, socket, settings, onAccepted)
     {
         _reactor = (UringReactor)transport.KernelReactors[0];
         _family = socket.AddressFamily;
-        _firstOfTheLast = Ceiling - settings.Backlog;
-        _oneByOne = !FileLimit.HasRoomBelow(_firstOfTheLast);
+        _multishotCeiling = ClientCeiling - settings.Backlog;
+        _isSingleShot = !FileLimit.HasFreeBelow(_multishotCeiling);
         _reactor.Post(() => _token = _reactor.AddSlot(this));
-        if (!settings.IsHeld)
-            Begin();
+        if (!settings.StartsPaused)
+            Start();
     }
 
     void ICompletionHandler.Abandon() => Unbind();
 
-    void ICompletionHandler.Complete(UringOperation operation, int result, uint flags)
+    void ICompletionHandler.OnCompleted(UringOperation operation, int result, uint flags)
     {
         _accepting = (flags & UringAbi.CqeMore) != 0;
         if (result >= 0)
-            Take(result);
+            HandleAccepted(result);
         if (_accepting)
             return;
         if (IsUnbinding)
-            End();
-        else if (IsCrowded)
+            Close();
+        else if (IsLowOnDescriptors)
             Pause(SocketError.TooManyOpenSockets);
-        else if (result < 0 && !IsPassing(-result))
+        else if (result < 0 && !IsTransient(-result))
             Pause(Errno.ToSocketError(-result));
         else
             StartAccepting();
     }
 
-    void ICompletionHandler.CancelFailed(UringOperation operation)
+    void ICompletionHandler.OnCancelFailed(UringOperation operation)
     {
         if (_accepting)
             _reactor.Cancel(_token, operation);
@@ -61,19 +61,19 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     private protected override void StartAccepting()
     {
         // The process that created an adopted socket may not wait in the kernel.
-        Descriptors.SetBlocking((int)Socket.SafeHandle.DangerousGetHandle(), true);
+        SocketDescriptor.SetBlocking((int)Socket.SafeHandle.DangerousGetHandle(), true);
         ref var sqe = ref _reactor.Prepare(
             UringAbi.OpAccept,
             (int)Socket.SafeHandle.DangerousGetHandle(),
             _token,
             UringOperation.Accept
         );
-        sqe.IoPriority = _oneByOne ? (ushort)0 : UringAbi.AcceptMultishot;
+        sqe.IoPriority = _isSingleShot ? (ushort)0 : UringAbi.AcceptMultishot;
         sqe.OpFlags = UringAbi.SockCloseOnExec;
         _accepting = true;
     }
 
-    private protected override void CeaseAccepting()
+    private protected override void SuspendAccepting()
     {
         if (_accepting)
             _reactor.Cancel(_token, UringOperation.Accept);
@@ -84,30 +84,30 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
         if (_accepting)
             _reactor.Cancel(_token, UringOperation.Accept);
         else
-            End();
+            Close();
     }
 
-    private protected override Connection Open(KernelReactor reactor, int arrival) =>
-        new UringConnection((UringReactor)reactor, arrival, _family);
+    private protected override Connection CreateConnection(KernelReactor reactor, int acceptedSocket) =>
+        new UringConnection((UringReactor)reactor, acceptedSocket, _family);
 
     /// <summary>
     /// Only this connection was lost, and the next may succeed; or the submission was cancelled to accept one by one.
     /// </summary>
-    private static bool IsPassing(int errno) =>
+    private static bool IsTransient(int errno) =>
         errno is Errno.ConnectionAborted or Errno.Interrupted or Errno.Again or Errno.Canceled;
 
-    private void Take(int descriptor)
+    private void HandleAccepted(int descriptor)
     {
-        Deal(descriptor, descriptor);
-        var wasOneByOne = _oneByOne;
-        _oneByOne = descriptor >= _firstOfTheLast;
-        if (_oneByOne && !wasOneByOne && !IsCrowded)
-            CeaseAccepting();
+        Dispatch(descriptor, descriptor);
+        var wasSingleShot = _isSingleShot;
+        _isSingleShot = descriptor >= _multishotCeiling;
+        if (_isSingleShot && !wasSingleShot && !IsLowOnDescriptors)
+            SuspendAccepting();
     }
 
-    private void End()
+    private void Close()
     {
         _reactor.RemoveSlot(_token);
-        Finish();
+        CompleteUnbind();
     }
 }

@@ -1,4 +1,4 @@
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -6,9 +6,9 @@ namespace Dcp.Net.Uring;
 internal static unsafe class UringProbe
 {
     private const int ProbedOperations = 64;
-    private const int ProbeHeader = 16;
+    private const int ProbeHeaderSize = 16;
 
-    private static readonly byte[] Needed =
+    private static readonly byte[] RequiredOperations =
     [
         UringAbi.OpAccept,
         UringAbi.OpAsyncCancel,
@@ -19,15 +19,15 @@ internal static unsafe class UringProbe
         UringAbi.OpReceive,
     ];
 
-    private static readonly Lazy<bool> s_limitsReceives = new(AskForLimit);
+    private static readonly Lazy<bool> s_supportsReceiveLimit = new(ProbeReceiveLimit);
 
     /// <summary>A multishot receive can be limited to a number of bytes (from Linux 6.17 on). Any thread.</summary>
-    internal static bool LimitsReceives => s_limitsReceives.Value;
+    internal static bool SupportsReceiveLimit => s_supportsReceiveLimit.Value;
 
     /// <summary>
     /// The reason why io_uring cannot be used, in one line; null if everything needed is available. Any thread.
     /// </summary>
-    internal static string? Refusal()
+    internal static string? GetUnavailableReason()
     {
         if (!OperatingSystem.IsLinux())
             return "this is not Linux";
@@ -36,17 +36,17 @@ internal static unsafe class UringProbe
             using Ring ring = new(8, 16);
             using BufferRing buffers = new(ring, 8, 4096);
             ring.Enable();
-            return MissingOperation(ring) is { } missing
+            return FindMissingOperation(ring) is { } missing
                 ? $"the kernel ({Environment.OSVersion.Version}) lacks io_uring operation {missing}; 6.1 or later is needed"
                 : null;
         }
         catch (UringException e)
         {
-            return Explain(e);
+            return DescribeError(e);
         }
     }
 
-    internal static string Explain(UringException e) =>
+    internal static string DescribeError(UringException e) =>
         e.ErrorNumber switch
         {
             Errno.NotPermitted or Errno.AccessDenied =>
@@ -59,21 +59,21 @@ internal static unsafe class UringProbe
         };
 
     /// <summary>The kernel checks a request's settings (EINVAL) before its descriptor (EBADF).</summary>
-    private static bool AskForLimit()
+    private static bool ProbeReceiveLimit()
     {
         try
         {
             using Ring ring = new(8, 16);
             ring.Enable();
-            ref var sqe = ref ring.Next();
+            ref var sqe = ref ring.GetSqe();
             sqe.OpCode = UringAbi.OpReceive;
             sqe.Flags = UringAbi.SqeBufferSelect;
             sqe.IoPriority = UringAbi.ReceiveMultishot;
             sqe.OptionLength = 1;
             sqe.Fd = -1;
             _ = ring.Enter(1, -1);
-            var (head, tail) = ring.Completed();
-            return head != tail && ring.Completion(head).Result == -Errno.BadDescriptor;
+            var (head, tail) = ring.GetCompletionRange();
+            return head != tail && ring.GetCqe(head).Result == -Errno.BadDescriptor;
         }
         catch (UringException)
         {
@@ -81,16 +81,16 @@ internal static unsafe class UringProbe
         }
     }
 
-    private static byte? MissingOperation(Ring ring)
+    private static byte? FindMissingOperation(Ring ring)
     {
-        var probe = stackalloc byte[ProbeHeader + (ProbedOperations * sizeof(ProbedOperation))];
-        new Span<byte>(probe, ProbeHeader + (ProbedOperations * sizeof(ProbedOperation))).Clear();
+        var probe = stackalloc byte[ProbeHeaderSize + (ProbedOperations * sizeof(ProbedOperation))];
+        new Span<byte>(probe, ProbeHeaderSize + (ProbedOperations * sizeof(ProbedOperation))).Clear();
         ring.Register(UringAbi.RegisterProbe, probe, ProbedOperations, "IORING_REGISTER_PROBE");
-        var operations = (ProbedOperation*)(probe + ProbeHeader);
-        foreach (var needed in Needed)
+        var operations = (ProbedOperation*)(probe + ProbeHeaderSize);
+        foreach (var required in RequiredOperations)
         {
-            if ((operations[needed].Flags & UringAbi.ProbeSupported) == 0)
-                return needed;
+            if ((operations[required].Flags & UringAbi.ProbeSupported) == 0)
+                return required;
         }
 
         return null;

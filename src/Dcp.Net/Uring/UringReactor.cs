@@ -1,6 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -20,12 +20,12 @@ internal sealed unsafe class UringReactor : KernelReactor
     private const int BufferCount = 64;
     private const int BufferSize = 16 * 1024;
 
-    /// <summary>Limit of completions after which their buffers and their room in the queue are returned.</summary>
-    private const uint GiveBackEvery = 64;
+    /// <summary>Limit of completions after which their buffers and their slots in the queue are returned.</summary>
+    private const uint ReleaseBatchSize = 64;
 
     private readonly Ring _ring;
     private readonly SlotTable<ICompletionHandler> _slots = new();
-    private readonly SilentSends _silent;
+    private readonly SilentSends _silentSends;
     private readonly ulong* _wakeCount = (ulong*)NativeMemory.AllocZeroed(sizeof(ulong));
 
     /// <exception cref="UringException">The kernel has refused.</exception>
@@ -33,7 +33,7 @@ internal sealed unsafe class UringReactor : KernelReactor
         : base(index, clock)
     {
         _ring = new Ring(SubmissionEntries, CompletionEntries);
-        _silent = new SilentSends(_ring, _slots);
+        _silentSends = new SilentSends(_ring, _slots);
         try
         {
             Buffers = new BufferRing(_ring, BufferCount, BufferSize);
@@ -52,10 +52,11 @@ internal sealed unsafe class UringReactor : KernelReactor
     /// receives everything that the peer sends meanwhile, up to all buffers. That is more than the connection needs,
     /// and more than the processor's cache holds.
     /// </summary>
-    internal uint ReceiveLimit { get; } = UringProbe.LimitsReceives ? (uint)Connection.InputLimit : 0;
+    internal uint ReceiveLimit { get; } = UringProbe.SupportsReceiveLimit ? (uint)Connection.MaxUnreadBytes : 0;
 
     /// <summary>Limit of bytes that a connection can receive in one turn.</summary>
-    internal static int MostReceived => UringProbe.LimitsReceives ? Connection.InputLimit : BufferCount * BufferSize;
+    internal static int MaxReceivedPerTurn =>
+        UringProbe.SupportsReceiveLimit ? Connection.MaxUnreadBytes : BufferCount * BufferSize;
 
     private protected override int OpenHandles => _slots.Count;
 
@@ -68,20 +69,20 @@ internal sealed unsafe class UringReactor : KernelReactor
     internal override Connection OpenDescriptor(int descriptor)
     {
         // The kernel has to wait for the result of an operation, instead of reporting that it would block.
-        Descriptors.SetBlocking(descriptor, true);
-        return new UringConnection(this, descriptor, Descriptors.FamilyOf(descriptor));
+        SocketDescriptor.SetBlocking(descriptor, true);
+        return new UringConnection(this, descriptor, SocketDescriptor.GetFamily(descriptor));
     }
 
     internal ulong AddSlot(ICompletionHandler handler) => _slots.Add(handler);
 
     internal void RemoveSlot(ulong token) => _slots.Remove(token);
 
-    internal void AddSilent(UringConnection connection, uint number) => _silent.Add(connection, number);
+    internal void AddSilentSend(UringConnection connection, uint sendId) => _silentSends.Add(connection, sendId);
 
     /// <summary>Prepares a submission, whose completion has this <paramref name="operation"/> and slot.</summary>
     internal ref Sqe Prepare(byte opCode, int fd, ulong token, UringOperation operation)
     {
-        ref var sqe = ref _ring.Next();
+        ref var sqe = ref _ring.GetSqe();
         sqe.OpCode = opCode;
         sqe.Fd = fd;
         sqe.UserData = token | (ulong)operation;
@@ -107,20 +108,20 @@ internal sealed unsafe class UringReactor : KernelReactor
         base.Dispose();
     }
 
-    private protected override void Open()
+    private protected override void Initialize()
     {
         _ring.Enable();
-        AwaitWake();
+        SubmitWakeRead();
     }
 
     private protected override void Wait(long timeout)
     {
-        var result = _ring.Enter(timeout == 0 || _silent.AreAwaited ? 0u : 1u, timeout);
-        Enters = _ring.Enters;
-        Woken();
+        var result = _ring.Enter(timeout == 0 || _silentSends.HasWaiter ? 0u : 1u, timeout);
+        SyscallCount = _ring.EnterCount;
+        OnWoken();
         if (result < 0)
-            Check(-result);
-        _silent.Settle();
+            CheckEnterError(-result);
+        _silentSends.CompleteAll();
         Reap();
     }
 
@@ -130,7 +131,7 @@ internal sealed unsafe class UringReactor : KernelReactor
             handler.Abandon();
     }
 
-    private static void Check(int errno)
+    private static void CheckEnterError(int errno)
     {
         switch (errno)
         {
@@ -147,41 +148,41 @@ internal sealed unsafe class UringReactor : KernelReactor
 
     private void Reap()
     {
-        var (head, tail) = _ring.Completed();
+        var (head, tail) = _ring.GetCompletionRange();
         for (uint n = 1; head != tail; n++)
         {
-            Dispatch(_ring.Completion(head++));
-            if (n % GiveBackEvery != 0)
+            Dispatch(_ring.GetCqe(head++));
+            if (n % ReleaseBatchSize != 0)
                 continue;
             Buffers.Publish();
-            _ring.Release(head);
+            _ring.AdvanceCq(head);
         }
 
         Buffers.Publish();
-        _ring.Release(head);
+        _ring.AdvanceCq(head);
     }
 
     private void Dispatch(Cqe completion)
     {
         var operation = (UringOperation)(byte)completion.UserData;
         if (operation == UringOperation.Wake)
-            AwaitWake();
+            SubmitWakeRead();
         else if ((operation & UringOperation.Cancel) == 0)
             Complete(_slots.Find(completion.UserData), operation, completion);
         else if (completion.Result == -Errno.NoEntry)
-            _slots.Find(completion.UserData)?.CancelFailed(operation & ~UringOperation.Cancel);
+            _slots.Find(completion.UserData)?.OnCancelFailed(operation & ~UringOperation.Cancel);
     }
 
     private static void Complete(ICompletionHandler? handler, UringOperation operation, Cqe completion)
     {
         // Nearly all of them are connections, and this call is direct.
         if (handler is UringConnection connection)
-            connection.Complete(operation, completion.Result, completion.Flags);
+            connection.OnCompleted(operation, completion.Result, completion.Flags);
         else
-            handler?.Complete(operation, completion.Result, completion.Flags);
+            handler?.OnCompleted(operation, completion.Result, completion.Flags);
     }
 
-    private void AwaitWake()
+    private void SubmitWakeRead()
     {
         ref var sqe = ref Prepare(UringAbi.OpRead, WakeFd, 0, UringOperation.Wake);
         sqe.Address = (ulong)_wakeCount;

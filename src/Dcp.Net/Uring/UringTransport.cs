@@ -1,5 +1,5 @@
 using System.Net;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 
 namespace Dcp.Net.Uring;
 
@@ -28,6 +28,6 @@ internal sealed class UringTransport(UringReactor[] reactors, Action<string>? lo
         return new UringTransport([.. started], log);
     }
 
-    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> accepted) =>
-        new UringListener(this, SocketFactory.Listen(endPoint, settings), settings, accepted);
+    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
+        new UringListener(this, SocketFactory.Listen(endPoint, settings), settings, onAccepted);
 }

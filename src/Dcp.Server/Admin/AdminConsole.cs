@@ -12,50 +12,50 @@ namespace Dcp.Server.Admin;
 internal sealed class AdminConsole(IPoolerControl control) : IConsole
 {
     /// <summary>Longest message that is read, in bytes. No command is nearly as long.</summary>
-    private const int LongestMessage = 16 * 1024;
+    private const int MaxMessageLength = 16 * 1024;
 
     private readonly ConsoleStats _stats = new(control);
-    private readonly ExpensiveState _expensiveState = new(control);
-    private int _clients;
+    private readonly StateCostMonitor _stateCostMonitor = new(control);
+    private int _clientCount;
 
     /// <summary>The number of console sessions. Any thread.</summary>
-    internal int Clients => Volatile.Read(ref _clients);
+    internal int ClientCount => Volatile.Read(ref _clientCount);
 
     /// <summary>Keeps the history and reports high costs. Called a few times a second, by one thread.</summary>
-    internal void Care()
+    internal void OnHeartbeat()
     {
-        _stats.Care();
-        _expensiveState.Care();
+        _stats.OnHeartbeat();
+        _stateCostMonitor.OnHeartbeat();
     }
 
     public async Task RunAsync(ClientSession session)
     {
-        Interlocked.Increment(ref _clients);
+        Interlocked.Increment(ref _clientCount);
         try
         {
-            session.Begin(Activity.None);
+            session.BeginActivity(Activity.None);
             session.State = ClientState.Idle;
-            _stats.Own(session.Reactor).ClientLogins++;
+            _stats.GetCounters(session.Reactor).ClientLogins++;
             ConsoleWelcome.Write(session);
             await ServeAsync(session);
         }
         finally
         {
-            Interlocked.Decrement(ref _clients);
-            control.Host.ResumeFrom(session);
+            Interlocked.Decrement(ref _clientCount);
+            control.Host.ResumeIfSuspendedBy(session);
         }
     }
 
     private async Task ServeAsync(ClientSession session)
     {
         // As in PgBouncer, the rights from the login stay, even if a reload changes admin_users.
-        var isAdmin = Access.IsAdmin(session);
-        using MessageAssembler assembler = new(LongestMessage);
+        var isAdmin = ConsoleAccess.IsAdmin(session);
+        using MessageAssembler assembler = new(MaxMessageLength);
         while (session.CloseReason is null)
         {
-            if (!session.Connection.IsCongested && Next(session, assembler) is { } query)
+            if (!session.Connection.IsCongested && ReadNextQuery(session, assembler) is { } query)
                 await ExecuteAsync(session, isAdmin, query);
-            else if (session.CloseReason is not null || !await session.PauseAsync())
+            else if (session.CloseReason is not null || !await session.WaitForEventAsync())
                 return;
         }
     }
@@ -63,17 +63,17 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
     private Task ExecuteAsync(ClientSession session, bool isAdmin, string query)
     {
         session.RequestedAt = session.Reactor.Now;
-        var counters = _stats.Own(session.Reactor);
+        var counters = _stats.GetCounters(session.Reactor);
         counters.Queries++;
         counters.Transactions++;
         var text = CommandParser.Parse(query, control.Cluster is not null);
-        ConsoleCall call = new(session, control, _stats, isAdmin, text ?? new CommandText("", "", null), query);
-        var target = TargetCommandText.Parse(query, out var isTarget);
-        return isTarget ? CommandTable.RunAsync(call, target) : CommandTable.RunAsync(call, text);
+        ConsoleContext call = new(session, control, _stats, isAdmin, text ?? new ParsedCommand("", "", null), query);
+        var target = ParsedTargetCommand.Parse(query, out var isSetTarget);
+        return isSetTarget ? CommandTable.RunAsync(call, target) : CommandTable.RunAsync(call, text);
     }
 
     /// <summary>The next query; null if there is none, or if the session has ended with a reason.</summary>
-    private static string? Next(ClientSession session, MessageAssembler assembler)
+    private static string? ReadNextQuery(ClientSession session, MessageAssembler assembler)
     {
         var connection = session.Connection;
         var result = assembler.Next(connection.Input, out var consumed, out var type, out var body);
@@ -81,7 +81,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         if (result == AssembleResult.Message)
             query = Read(session, (FrontendCode)type, body);
         else if (result != AssembleResult.NeedMore)
-            Refuse(session, "incomplete pkt");
+            Reject(session, "incomplete pkt");
         connection.Consume(consumed);
         return query;
     }
@@ -93,7 +93,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
             case FrontendCode.Query when QueryMessage.TryParse(body, out var message):
                 return Encoding.UTF8.GetString(message.Sql);
             case FrontendCode.Query:
-                Refuse(session, "incomplete query");
+                Reject(session, "incomplete query");
                 return null;
             case FrontendCode.Terminate:
                 session.Finish("client close request");
@@ -103,16 +103,16 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
             or FrontendCode.Execute
             or FrontendCode.Describe
             or FrontendCode.Close:
-                Refuse(session, "extended query protocol not supported by admin console");
+                Reject(session, "extended query protocol not supported by admin console");
                 return null;
             default:
-                Refuse(session, $"unsupported packet type for admin console: {(int)type}");
+                Reject(session, $"unsupported packet type for admin console: {(int)type}");
                 return null;
         }
     }
 
     /// <summary>Sends an error of severity ERROR and ends the session, because the stream cannot continue.</summary>
-    private static void Refuse(ClientSession session, string message)
+    private static void Reject(ClientSession session, string message)
     {
         BackendMessages.WriteErrorResponse(session.Connection, ErrorFields.Error(SqlState.ProtocolViolation, message));
         session.Host.Log.ClientError(session.LogName, message);

@@ -11,69 +11,70 @@ namespace Dcp.Server.Admin;
 internal static class CommandParser
 {
     /// <summary>The command with a time after its argument.</summary>
-    internal const string Timed = "RECONNECT_CLIENTS";
+    internal const string TimedCommand = "RECONNECT_CLIENTS";
 
     private const string AllNodes = "CLUSTER";
 
     /// <summary>The command, or null if the text is not one. Never throws.</summary>
     /// <param name="hasCluster">CLUSTER as an additional last word stands for all nodes. Otherwise it is an ordinary
     /// name.</param>
-    internal static CommandText? Parse(string query, bool hasCluster = false)
+    internal static ParsedCommand? Parse(string query, bool hasCluster = false)
     {
-        Cursor at = new(query);
-        at.SkipBlanks();
-        if (!at.TryWord(out var word))
+        Cursor cursor = new(query);
+        cursor.SkipBlanks();
+        if (!cursor.TryWord(out var word))
             return null;
-        var parted = at.SkipBlanks();
-        if (at.AtEnd)
-            return new CommandText(word, "", null);
-        if (!parted)
+        var hasSeparator = cursor.SkipBlanks();
+        if (cursor.AtEnd)
+            return new ParsedCommand(word, "", null);
+        if (!hasSeparator)
             return null;
-        if (hasCluster && at.EndsWith(AllNodes))
-            return new CommandText(word, "", null, IsForAllNodes: true);
-        if (!at.TryWord(out var argument))
+        if (hasCluster && cursor.EndsWith(AllNodes))
+            return new ParsedCommand(word, "", null, IsForAllNodes: true);
+        if (!cursor.TryWord(out var argument))
             return null;
-        parted = at.SkipBlanks();
-        if (at.AtEnd)
-            return new CommandText(word, argument, null);
-        if (parted && at.EndsWith(AllNodes))
-            return new CommandText(word, argument, null, IsForAllNodes: true);
-        if (parted && Same(word, Timed))
-            return WithTime(new CommandText(word, argument, null), ref at);
-        if (!Same(word, "set") || argument.Length == 0)
+        hasSeparator = cursor.SkipBlanks();
+        if (cursor.AtEnd)
+            return new ParsedCommand(word, argument, null);
+        if (hasSeparator && cursor.EndsWith(AllNodes))
+            return new ParsedCommand(word, argument, null, IsForAllNodes: true);
+        if (hasSeparator && EqualsIgnoreCase(word, TimedCommand))
+            return WithTime(new ParsedCommand(word, argument, null), ref cursor);
+        if (!EqualsIgnoreCase(word, "set") || argument.Length == 0)
             return null;
-        if (!at.TrySkip('=') && !(at.TryWord(out var to) && Same(to, "to")))
+        if (!cursor.TrySkip('=') && !(cursor.TryWord(out var to) && EqualsIgnoreCase(to, "to")))
             return null;
-        at.SkipBlanks();
-        if (!at.TryWord(out var value, marks: ".-") && !at.TryQuoted('\'', out value))
+        cursor.SkipBlanks();
+        if (!cursor.TryWord(out var value, extraChars: ".-") && !cursor.TryQuoted('\'', out value))
             return null;
-        at.SkipBlanks();
-        return at.AtEnd ? new CommandText(word, argument, value) : null;
+        cursor.SkipBlanks();
+        return cursor.AtEnd ? new ParsedCommand(word, argument, value) : null;
     }
 
-    private static CommandText? WithTime(CommandText text, ref Cursor at)
+    private static ParsedCommand? WithTime(ParsedCommand text, ref Cursor cursor)
     {
-        if (!at.TryWord(out var time))
+        if (!cursor.TryWord(out var time))
             return null;
         text = text with { Time = time };
-        var parted = at.SkipBlanks();
-        if (at.AtEnd)
+        var hasSeparator = cursor.SkipBlanks();
+        if (cursor.AtEnd)
             return text;
-        return parted && at.EndsWith(AllNodes) ? text with { IsForAllNodes = true } : null;
+        return hasSeparator && cursor.EndsWith(AllNodes) ? text with { IsForAllNodes = true } : null;
     }
 
-    private static bool Same(string word, string other) => word.Equals(other, StringComparison.OrdinalIgnoreCase);
+    private static bool EqualsIgnoreCase(string word, string other) =>
+        word.Equals(other, StringComparison.OrdinalIgnoreCase);
 
     private ref struct Cursor(string text)
     {
-        private int _at;
+        private int _position;
 
         /// <summary>The rest consists only of spaces and at most one semicolon.</summary>
         internal readonly bool AtEnd
         {
             get
             {
-                var rest = text.AsSpan(_at);
+                var rest = text.AsSpan(_position);
                 if (rest.StartsWith(";"))
                     rest = rest[1..];
                 return rest.IndexOfAnyExcept(" \t\n\r") < 0;
@@ -83,52 +84,56 @@ internal static class CommandParser
         /// <summary>The rest consists only of this word, without quotes and in any case.</summary>
         internal readonly bool EndsWith(string word)
         {
-            if (!text.AsSpan(_at).StartsWith(word, StringComparison.OrdinalIgnoreCase))
+            if (!text.AsSpan(_position).StartsWith(word, StringComparison.OrdinalIgnoreCase))
                 return false;
-            Cursor behind = new(text) { _at = _at + word.Length };
-            behind.SkipBlanks();
-            return behind.AtEnd;
+            Cursor afterWord = new(text) { _position = _position + word.Length };
+            afterWord.SkipBlanks();
+            return afterWord.AtEnd;
         }
 
         /// <summary>False if there were none.</summary>
         internal bool SkipBlanks()
         {
-            var start = _at;
-            while (_at < text.Length && text[_at] is ' ' or '\t' or '\n' or '\r')
-                _at++;
-            return _at > start;
+            var start = _position;
+            while (_position < text.Length && text[_position] is ' ' or '\t' or '\n' or '\r')
+                _position++;
+            return _position > start;
         }
 
         internal bool TrySkip(char mark)
         {
-            if (_at == text.Length || text[_at] != mark)
+            if (_position == text.Length || text[_position] != mark)
                 return false;
-            _at++;
+            _position++;
             return true;
         }
 
-        /// <param name="marks">Further characters that a word may have.</param>
-        internal bool TryWord(out string word, string marks = "")
+        /// <param name="extraChars">Further characters that a word may have.</param>
+        internal bool TryWord(out string word, string extraChars = "")
         {
             if (TryQuoted('"', out word))
                 return true;
-            var start = _at;
+            var start = _position;
             while (
-                _at < text.Length
-                && (char.IsAsciiLetterOrDigit(text[_at]) || text[_at] == '_' || marks.Contains(text[_at]))
+                _position < text.Length
+                && (
+                    char.IsAsciiLetterOrDigit(text[_position])
+                    || text[_position] == '_'
+                    || extraChars.Contains(text[_position])
+                )
             )
-                _at++;
-            word = text[start.._at];
+                _position++;
+            word = text[start.._position];
             return word.Length > 0;
         }
 
         internal bool TryQuoted(char quote, out string content)
         {
             content = "";
-            var rest = text.AsSpan(_at);
+            var rest = text.AsSpan(_position);
             if (rest.IsEmpty || rest[0] != quote || !QuotedText.TryRead(ref rest, out content))
                 return false;
-            _at = text.Length - rest.Length;
+            _position = text.Length - rest.Length;
             return true;
         }
     }

@@ -1,41 +1,46 @@
 using Dcp.Net;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin;
 
 /// <summary>
-/// The figures of SHOW STATS: those of the pools by database, those of the console itself, and their history. Any
-/// thread, except <see cref="Care"/>, which is for a single one.
+/// The stats of SHOW STATS: those of the pools by database, those of the console itself, and their history. Any
+/// thread, except <see cref="OnHeartbeat"/>, which is for a single one.
 /// </summary>
 internal sealed class ConsoleStats(IPoolerControl control)
 {
     private readonly Lazy<StatsHistory> _history = new(() => new StatsHistory(Clock(control)));
 
     // Created when first used, because the reactors are not known when the console is created.
-    private readonly Lazy<Counters[]> _own = new(() => [.. control.Host.Reactors.Select(_ => new Counters())]);
+    private readonly Lazy<Counters[]> _consoleCounters = new(() =>
+        [.. control.Host.Reactors.Select(_ => new Counters())]
+    );
 
     internal StatsHistory History => _history.Value;
 
     /// <summary>The console's counters for this reactor.</summary>
-    internal Counters Own(Reactor reactor) => _own.Value[reactor.Index];
+    internal Counters GetCounters(Reactor reactor) => _consoleCounters.Value[reactor.Index];
 
     /// <summary>Takes a snapshot after each stats_period. Called a few times a second.</summary>
-    internal void Care()
+    internal void OnHeartbeat()
     {
         if (!History.IsDue(control.Host.Settings.StatsPeriod))
             return;
-        var figures = ByDatabase();
-        History.Add(figures);
+        var stats = ByDatabase();
+        History.Add(stats);
         if (!control.Host.Settings.LogStats)
             return;
-        figures.Remove(Config.DcpConfig.ConsoleDatabase);
-        control.Host.Log.Note(StatsFigures.Line(History.Average(figures), control.HasPeerColumns));
+        stats.Remove(Config.DcpConfig.ConsoleDatabase);
+        control.Host.Log.Note(StatsValues.FormatLogLine(History.Average(stats), control.UsesPgBouncerColumns));
     }
 
-    /// <summary>The figures of every database that has a pool, and of the console, by name.</summary>
+    /// <summary>The stats of every database that has a pool, and of the console, by name.</summary>
     internal SortedDictionary<string, long[]> ByDatabase()
     {
-        Dictionary<string, Counters> sums = new() { [Config.DcpConfig.ConsoleDatabase] = Counters.Sum(_own.Value) };
+        Dictionary<string, Counters> sums = new()
+        {
+            [Config.DcpConfig.ConsoleDatabase] = Counters.Sum(_consoleCounters.Value),
+        };
         foreach (var pool in control.Host.Pools.All)
         {
             if (!sums.TryGetValue(pool.Database.Name, out var sum))
@@ -44,10 +49,10 @@ internal sealed class ConsoleStats(IPoolerControl control)
                 counters.AddTo(sum);
         }
 
-        SortedDictionary<string, long[]> figures = new(StringComparer.Ordinal);
+        SortedDictionary<string, long[]> stats = new(StringComparer.Ordinal);
         foreach (var (name, sum) in sums)
-            figures[name] = StatsFigures.Of(sum, Clock(control));
-        return figures;
+            stats[name] = StatsValues.From(sum, Clock(control));
+        return stats;
     }
 
     private static TimeProvider Clock(IPoolerControl control) => control.Host.Reactors[0].Clock;

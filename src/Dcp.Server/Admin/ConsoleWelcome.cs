@@ -15,14 +15,14 @@ internal static class ConsoleWelcome
         BackendMessages.WriteAuthenticationOk(client);
         // The number comes first, because drivers parse it. Tools recognize a pooler's console by the word after the
         // slash.
-        BackendMessages.WriteParameterStatus(client, "server_version", $"{PeerVersion.Number}/bouncer");
+        BackendMessages.WriteParameterStatus(client, "server_version", $"{PgBouncerVersion.Number}/bouncer");
         BackendMessages.WriteParameterStatus(client, "client_encoding", "UTF8");
         BackendMessages.WriteParameterStatus(client, "server_encoding", "UTF8");
         BackendMessages.WriteParameterStatus(client, "DateStyle", "ISO");
         BackendMessages.WriteParameterStatus(client, "TimeZone", "GMT");
         BackendMessages.WriteParameterStatus(client, "standard_conforming_strings", "on");
         BackendMessages.WriteParameterStatus(client, "is_superuser", "on");
-        session.Host.CancelKeys.Give(session);
+        session.Host.CancelKeys.Issue(session);
         BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
         client.Flush();
     }

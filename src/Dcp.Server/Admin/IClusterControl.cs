@@ -16,5 +16,5 @@ internal interface IClusterControl
     /// Sends a command to every node, including this one. Returns the answers of all nodes in their order, within a
     /// limited time.
     /// </summary>
-    Task<IReadOnlyList<NodeAnswer>> RunAsync(string command);
+    Task<IReadOnlyList<NodeResult>> RunAsync(string command);
 }

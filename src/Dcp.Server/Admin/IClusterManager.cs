@@ -4,5 +4,5 @@ namespace Dcp.Server.Admin;
 internal interface IClusterManager
 {
     /// <summary>The present state; null if the service is not running, or does not answer.</summary>
-    Task<ClusterHoldings?> AskAsync(CancellationToken cancellation);
+    Task<ClusterManagerState?> QueryAsync(CancellationToken cancellation);
 }

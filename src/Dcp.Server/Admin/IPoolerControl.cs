@@ -1,7 +1,7 @@
 using System.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
-using Dcp.Server.Diagnosis;
+using Dcp.Server.Config.Schema;
+using Dcp.Server.Diagnostics;
 using Dcp.Server.Frontends;
 using Dcp.Server.Session;
 
@@ -14,13 +14,13 @@ internal interface IPoolerControl
 
     FrontendSet Frontends { get; }
 
-    Diagnoses Diagnoses { get; }
+    PoolDiagnostics Diagnostics { get; }
 
     /// <summary>Name and version of the program: <c>dcp 1.2.3</c>.</summary>
     string Version { get; }
 
-    /// <summary>The console only has PgBouncer's columns and figures.</summary>
-    bool HasPeerColumns { get; }
+    /// <summary>The console only has PgBouncer's columns and stats.</summary>
+    bool UsesPgBouncerColumns { get; }
 
     string TransportName { get; }
 
@@ -47,16 +47,16 @@ internal interface IPoolerControl
     IReadOnlyList<ConfigProblem>? Reload();
 
     /// <summary>Changes one setting until the next reload.</summary>
-    SettingChange Set(string name, string value);
+    SetResult Set(string name, string value);
 
     /// <summary>Allows another process to take over. False if one is already doing so.</summary>
-    bool BeginDeparture();
+    bool TryBeginHandover();
 
     /// <summary>
     /// Hands the process's sockets over to another process, through the Unix socket with this descriptor, and ends when
     /// none is left. With a negative one there is no such socket, and another process may try.
     /// </summary>
-    void Depart(int channel);
+    void HandOver(int channel);
 
     /// <summary>Begins a shutdown. A second call, or an immediate one, ends the process at once.</summary>
     void Shutdown(ShutdownMode mode);

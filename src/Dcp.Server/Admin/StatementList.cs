@@ -1,5 +1,5 @@
+using Dcp.Server.QueryStats;
 using Dcp.Server.Session;
-using Dcp.Server.Statements;
 
 namespace Dcp.Server.Admin;
 
@@ -10,29 +10,29 @@ internal static class StatementList
     /// The statement with most time in the database comes first. By the total it would be BEGIN, which only waits for
     /// the others. The last line, without a database, has those that are not listed.
     /// </summary>
-    internal static async Task<IReadOnlyList<StatementLine>> ReadAsync(SessionHost host)
+    internal static async Task<IReadOnlyList<StatementRow>> ReadAsync(SessionHost host)
     {
-        List<(StatementOwner? Owner, Sql.KnownShape Shape, StatementFigures Figures)> all = [];
+        List<(StatementOwner? Owner, Sql.StoredFingerprint Shape, CallStats Figures)> all = [];
         foreach (var reactor in host.Reactors)
-            all.AddRange(await ReactorCall.RunAsync(reactor, () => host.CostsOn(reactor).Read()));
+            all.AddRange(await ReactorCall.RunAsync(reactor, () => host.GetQueryStats(reactor).GetSnapshot()));
         return
         [
-            .. all.GroupBy(one => (one.Owner?.Database, one.Owner?.User, one.Shape.Text))
-                .Select(same => new StatementLine(host.Reactors[0], same.Key.Database, same.Key.User, same.Key.Text)
+            .. all.GroupBy(item => (item.Owner?.Database, item.Owner?.User, item.Shape.Text))
+                .Select(group => new StatementRow(host.Reactors[0], group.Key.Database, group.Key.User, group.Key.Text)
                 {
-                    Figures = Sum(same.Select(one => one.Figures)),
+                    Stats = Sum(group.Select(item => item.Figures)),
                 })
                 .OrderBy(line => line.Database is null)
-                .ThenByDescending(line => line.InDatabase)
+                .ThenByDescending(line => line.DatabaseTime)
                 .ThenByDescending(line => line.Total),
         ];
     }
 
-    private static StatementFigures Sum(IEnumerable<StatementFigures> all)
+    private static CallStats Sum(IEnumerable<CallStats> all)
     {
-        StatementFigures sum = default;
-        foreach (var figures in all)
-            sum.Add(figures);
+        CallStats sum = default;
+        foreach (var stats in all)
+            sum.Add(stats);
         return sum;
     }
 }

@@ -6,26 +6,26 @@ namespace Dcp.Server.Admin;
 /// <summary>All sets of targets of the process, those of frontends first.</summary>
 internal static class TargetSets
 {
-    internal static IEnumerable<(string Kind, TargetSet Set)> All(IPoolerControl control) =>
+    internal static IEnumerable<(string Kind, TargetSet TrySet)> All(IPoolerControl control) =>
         control
             .Frontends.All.Select(frontend => ("frontend", frontend.Targets))
             .Concat(
                 control
-                    .Host.Catalog.Databases.OrderBy(database => database.Name, StringComparer.Ordinal)
+                    .Host.Registry.Databases.OrderBy(database => database.Name, StringComparer.Ordinal)
                     .Where(database => database.Targets is not null)
                     .Select(database => ("database", database.Targets!))
             );
 
     /// <summary>The sets with this name, because a frontend and a database may have the same one.</summary>
-    internal static IEnumerable<TargetSet> Of(IPoolerControl control, string owner) =>
-        All(control).Where(item => item.Set.Name == owner).Select(item => item.Set);
+    internal static IEnumerable<TargetSet> Find(IPoolerControl control, string owner) =>
+        All(control).Where(item => item.TrySet.Name == owner).Select(item => item.TrySet);
 
     /// <summary>Changes a target's state or weight, where one is given. False if there is no such target.</summary>
-    internal static bool Set(
+    internal static bool TrySet(
         IPoolerControl control,
         string owner,
         string name,
         AdminState? state,
         Func<TargetEntry, double>? weight
-    ) => Of(control, owner).Select(set => set.Set(name, state, weight)).ToArray().Contains(true);
+    ) => Find(control, owner).Select(set => set.TrySetAdmin(name, state, weight)).ToArray().Contains(true);
 }

@@ -12,14 +12,14 @@ namespace Dcp.Server.Cluster;
 internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<GroupMessage> send)
 {
     /// <summary>Limit of pending requests from this node, so that random keys cannot flood the other nodes.</summary>
-    private const int MostUnderWay = 32;
+    private const int MaxPending = 32;
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<long, Asked> _asked = new();
+    private readonly ConcurrentDictionary<long, PendingCancel> _pending = new();
     private HashSet<GroupMember> _others = [];
 
-    private sealed class Asked(HashSet<GroupMember> unanswered)
+    private sealed class PendingCancel(HashSet<GroupMember> unanswered)
     {
         internal HashSet<GroupMember> Unanswered => unanswered;
 
@@ -27,27 +27,27 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
     }
 
     /// <summary>Asks the other nodes. True if one has cancelled the query. Any thread; limited in time.</summary>
-    internal async Task<bool> AskAsync(int processId, byte[] secret)
+    internal async Task<bool> BroadcastAsync(int processId, byte[] secret)
     {
-        if (_asked.Count >= MostUnderWay)
+        if (_pending.Count >= MaxPending)
             return false;
         var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-        var begun = await link.AskAsync(() =>
+        var started = await link.InvokeAsync(() =>
         {
-            Asked asked = new([.. _others]);
+            PendingCancel request = new([.. _others]);
             if (_others.Count == 0)
                 return null;
-            _asked[id] = asked;
-            send(new CancelAsked(id, processId, secret));
-            return asked;
+            _pending[id] = request;
+            send(new NodeCancelRequest(id, processId, secret));
+            return request;
         });
-        if (begun is null)
+        if (started is null)
             return false;
         var limit =
-            host.Settings.CancelWaitTimeout is var wait && wait > TimeSpan.Zero && wait < s_limit ? wait : s_limit;
+            host.Settings.CancelWaitTimeout is var wait && wait > TimeSpan.Zero && wait < s_timeout ? wait : s_timeout;
         try
         {
-            return await begun.Done.Task.WaitAsync(limit, host.Reactors[0].Clock);
+            return await started.Done.Task.WaitAsync(limit, host.Reactors[0].Clock);
         }
         catch (TimeoutException)
         {
@@ -55,45 +55,48 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
         }
         finally
         {
-            _asked.TryRemove(id, out _);
+            _pending.TryRemove(id, out _);
         }
     }
 
     /// <summary>Sets the list of other members. On the group's thread.</summary>
-    internal void Configure(IEnumerable<GroupMember> others)
+    internal void OnMembershipChanged(IEnumerable<GroupMember> others)
     {
         _others = [.. others];
-        foreach (var asked in _asked.Values)
+        foreach (var request in _pending.Values)
         {
-            asked.Unanswered.IntersectWith(_others);
-            if (asked.Unanswered.Count == 0)
-                asked.Done.TrySetResult(false);
+            request.Unanswered.IntersectWith(_others);
+            if (request.Unanswered.Count == 0)
+                request.Done.TrySetResult(false);
         }
     }
 
     /// <summary>Handles an answer. On the group's thread.</summary>
-    internal void Receive(GroupMember from, CancelAnswered answered)
+    internal void Receive(GroupMember from, NodeCancelResponse response)
     {
-        if (!_asked.TryGetValue(answered.Id, out var asked) || !asked.Unanswered.Remove(from))
+        if (!_pending.TryGetValue(response.Id, out var request) || !request.Unanswered.Remove(from))
             return;
-        if (answered.Answer != CancelAnswer.NotMine)
-            asked.Done.TrySetResult(answered.Answer == CancelAnswer.Done);
-        else if (asked.Unanswered.Count == 0)
-            asked.Done.TrySetResult(false);
+        if (response.Result != NodeCancelResult.NotFound)
+            request.Done.TrySetResult(response.Result == NodeCancelResult.Done);
+        else if (request.Unanswered.Count == 0)
+            request.Done.TrySetResult(false);
     }
 
     /// <summary>Handles another node's request. On the group's thread.</summary>
-    internal void Receive(CancelAsked asked) => _ = host.Log.WatchAsync(AnswerAsync(asked), "cancel request");
+    internal void Receive(NodeCancelRequest request) =>
+        _ = host.Log.WatchAsync(HandleRequestAsync(request), "cancel request");
 
-    private async Task AnswerAsync(CancelAsked asked)
+    private async Task HandleRequestAsync(NodeCancelRequest request)
     {
-        var confirmed = await CancelRequest.RunHereAsync(host, asked.ProcessId, asked.Secret).ConfigureAwait(false);
-        var answer = confirmed switch
+        var confirmed = await CancelRequest
+            .RunLocalAsync(host, request.ProcessId, request.Secret)
+            .ConfigureAwait(false);
+        var outcome = confirmed switch
         {
-            null => CancelAnswer.NotMine,
-            true => CancelAnswer.Done,
-            false => CancelAnswer.Failed,
+            null => NodeCancelResult.NotFound,
+            true => NodeCancelResult.Done,
+            false => NodeCancelResult.Failed,
         };
-        link.Post(() => send(new CancelAnswered(asked.Id, answer)));
+        link.Post(() => send(new NodeCancelResponse(request.Id, outcome)));
     }
 }

@@ -1,8 +1,8 @@
 using Dcp.Server.Admin;
-using Dcp.Server.Cluster.Budgets;
 using Dcp.Server.Cluster.Corosync;
 using Dcp.Server.Cluster.Protocol;
-using Dcp.Server.Metrics;
+using Dcp.Server.Cluster.SharedLimits;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Cluster;
 
@@ -14,34 +14,37 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
 {
     private const int NoContact = -1;
 
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// A changed list of nodes is applied after this delay, so that a RELOAD for all nodes can be answered first.
     /// </summary>
-    private static readonly TimeSpan s_lastWord = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_nodeChangeDelay = TimeSpan.FromSeconds(1);
 
     private readonly PoolerLog _log;
     private readonly string _version;
     private readonly TimeProvider _clock;
     private readonly NodeTable _nodes;
-    private readonly BudgetBook _book;
+    private readonly BudgetLedger _ledger;
     private readonly LocalDemand _demand;
     private readonly CancelRelay _cancels;
     private readonly CommandRelay _commands;
-    private readonly OffWatch _offWatch;
+    private readonly FenceMonitor _fenceMonitor;
     private readonly CorosyncLink _link;
-    private readonly HashSet<(GroupMember, string)> _complained = [];
-    private (IReadOnlyList<string> Names, long Since)? _change;
+    private readonly HashSet<(GroupMember, string)> _reportedProblems = [];
+    private (IReadOnlyList<string> Names, long Since)? _pendingNodes;
     private bool _isStarted;
     private string? _problem = "not connected to corosync yet";
     private volatile IReadOnlyList<NodeStatus> _nodeRows = [];
     private volatile IReadOnlyList<BudgetStatus> _budgetRows = [];
     private volatile int _quorum = NoContact;
 
-    /// <param name="off">Asks for the names of nodes that are certainly powered off; null if that is not
+    /// <param name="findFencedNodes">Asks for the names of nodes that are certainly powered off; null if that is not
     /// possible.</param>
-    internal ClusterService(IPoolerControl control, Func<CancellationToken, Task<IReadOnlyCollection<string>>>? off)
+    internal ClusterService(
+        IPoolerControl control,
+        Func<CancellationToken, Task<IReadOnlyCollection<string>>>? findFencedNodes
+    )
     {
         var host = control.Host;
         var clock = host.Reactors[0].Clock;
@@ -49,14 +52,14 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         _clock = clock;
         _version = control.Version;
         _link = new CorosyncLink("dcp", this, clock);
-        _nodes = new NodeTable(host.Catalog.Config.ClusterNodes);
-        _book = new BudgetBook(host.Catalog.Config.ClusterNodes.Count, Send);
-        _book.Adopt(_nodes.Numbers);
-        _demand = new LocalDemand(host.Catalog, host.Pools, clock);
+        _nodes = new NodeTable(host.Registry.Config.ClusterNodes);
+        _ledger = new BudgetLedger(host.Registry.Config.ClusterNodes.Count, Send);
+        _ledger.SetNodes(_nodes.NodeIds);
+        _demand = new LocalDemand(host.Registry, host.Pools, clock);
         _cancels = new CancelRelay(host, _link, Send);
         _commands = new CommandRelay(control, _link, _nodes, Send);
-        _offWatch = new OffWatch(_book, _link, _nodes, off, clock, _log);
-        host.CancelElsewhere = _cancels.AskAsync;
+        _fenceMonitor = new FenceMonitor(_ledger, _link, _nodes, findFencedNodes, clock, _log);
+        host.CancelOnOtherNodes = _cancels.BroadcastAsync;
     }
 
     public IReadOnlyList<NodeStatus> Nodes => _nodeRows;
@@ -65,7 +68,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
 
     public IReadOnlyList<BudgetStatus> Budgets => _budgetRows;
 
-    public Task<IReadOnlyList<NodeAnswer>> RunAsync(string command) => _commands.RunAsync(command);
+    public Task<IReadOnlyList<NodeResult>> RunAsync(string command) => _commands.RunAsync(command);
 
     /// <summary>Starts the service. Only once.</summary>
     internal void Start()
@@ -75,59 +78,60 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     }
 
     /// <summary>Applies the list of nodes from the file, if it has changed. Any thread.</summary>
-    internal void Configure(IReadOnlyList<string> names) => _link.Post(() => _change = (names, _clock.GetTimestamp()));
+    internal void Configure(IReadOnlyList<string> names) =>
+        _link.Post(() => _pendingNodes = (names, _clock.GetTimestamp()));
 
     /// <summary>Ends the service after all servers were closed. Returns soon, even without Corosync.</summary>
     public async ValueTask DisposeAsync()
     {
         if (!_isStarted)
             return;
-        _link.Post(_book.End);
-        await Task.WhenAny(_link.DisposeAsync().AsTask(), Task.Delay(s_farewell)).ConfigureAwait(false);
+        _link.Post(_ledger.ReleaseAll);
+        await Task.WhenAny(_link.DisposeAsync().AsTask(), Task.Delay(s_shutdownTimeout)).ConfigureAwait(false);
     }
 
-    void IGroupHandler.Connected(int node)
+    void IGroupHandler.OnConnected(int node)
     {
         if (!_nodes.IsNode(node))
         {
             _problem = $"this host has corosync node ID {node}, which is not in [cluster]";
-            _book.Lost();
+            _ledger.OnDisconnected();
             _log.Error($"cluster: {_problem}; not joining the other nodes");
             Publish();
             return;
         }
 
         _problem = null;
-        _book.Connected(node);
-        _log.Note($"cluster: connected to corosync as {_nodes.NameOf(node)} (node {node})");
+        _ledger.OnConnected(node);
+        _log.Note($"cluster: connected to corosync as {_nodes.GetName(node)} (node {node})");
     }
 
-    void IGroupHandler.Receive(GroupEvent happened)
+    void IGroupHandler.Receive(GroupEvent groupEvent)
     {
         if (_problem is not null)
             return;
-        switch (happened)
+        switch (groupEvent)
         {
-            case GroupEvent.Membership { Members: var members }:
+            case GroupEvent.MembershipChange { Members: var members }:
                 _log.Note(
-                    $"cluster: members are {string.Join(", ", members.Select(member => _nodes.NameOf(member.Node)).Order(StringComparer.Ordinal))}"
+                    $"cluster: members are {string.Join(", ", members.Select(member => _nodes.GetName(member.Node)).Order(StringComparer.Ordinal))}"
                 );
-                _nodes.Configure(members);
-                _book.IsMismatched = _nodes.IsMismatched;
-                _cancels.Configure(members.Where(member => member.Node != _book.Own));
-                _commands.Configure(members);
-                Send(new Hello(_version, _nodes.Layout));
-                _book.Configure(members);
+                _nodes.OnMembershipChanged(members);
+                _ledger.IsMismatched = _nodes.IsMismatched;
+                _cancels.OnMembershipChanged(members.Where(member => member.Node != _ledger.LocalNode));
+                _commands.OnMembershipChanged(members);
+                Send(new Hello(_version, _nodes.LayoutHash));
+                _ledger.OnMembershipChanged(members);
                 break;
             case GroupEvent.Quorum { IsQuorate: var isQuorate }:
-                if (isQuorate != _book.IsQuorate)
+                if (isQuorate != _ledger.IsQuorate)
                     _log.Note(
                         isQuorate
                             ? "cluster: this partition has quorum"
                             : "cluster: this partition has no quorum; limits with scope=cluster drop to the "
                                 + "guaranteed share"
                     );
-                _book.SetQuorate(isQuorate);
+                _ledger.SetQuorate(isQuorate);
                 break;
             case GroupEvent.Message message:
                 Receive(message);
@@ -137,37 +141,37 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         Publish();
     }
 
-    void IGroupHandler.Lost(string why)
+    void IGroupHandler.OnDisconnected(string reason)
     {
-        if (_problem != why)
-            _log.Warn($"cluster: {why}; this node continues alone with its guaranteed share and keeps retrying");
-        _problem = why;
-        _nodes.Configure([]);
-        _cancels.Configure([]);
-        _commands.Configure([]);
-        _book.Lost();
+        if (_problem != reason)
+            _log.Warn($"cluster: {reason}; this node continues alone with its guaranteed share and keeps retrying");
+        _problem = reason;
+        _nodes.OnMembershipChanged([]);
+        _cancels.OnMembershipChanged([]);
+        _commands.OnMembershipChanged([]);
+        _ledger.OnDisconnected();
         Publish();
     }
 
-    void IGroupHandler.Failed(Exception exception) => _log.InternalError(exception, "cluster");
+    void IGroupHandler.OnError(Exception exception) => _log.InternalError(exception, "cluster");
 
-    void IGroupHandler.Tick()
+    void IGroupHandler.OnTick()
     {
-        if (_change is { } change && _clock.GetElapsedTime(change.Since) >= s_lastWord)
-            Adopt(change.Names);
-        _demand.Report(_book);
-        _book.Settle();
+        if (_pendingNodes is { } change && _clock.GetElapsedTime(change.Since) >= s_nodeChangeDelay)
+            ApplyNodes(change.Names);
+        _demand.Report(_ledger);
+        _ledger.Rebalance();
         if (_problem is null)
-            _offWatch.Tick();
+            _fenceMonitor.OnTick();
         Publish();
     }
 
-    private void Adopt(IReadOnlyList<string> names)
+    private void ApplyNodes(IReadOnlyList<string> names)
     {
-        _change = null;
+        _pendingNodes = null;
         _log.Note("cluster: the node list in [cluster] changed, rejoining");
-        _nodes.Adopt(names);
-        _book.Adopt(_nodes.Numbers);
+        _nodes.SetNodes(names);
+        _ledger.SetNodes(_nodes.NodeIds);
         _link.Rejoin();
     }
 
@@ -176,49 +180,49 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private void Receive(GroupEvent.Message message)
     {
         var from = message.From;
-        if (GroupCodec.Decode(message.Bytes, out var problem) is not { } said)
+        if (GroupCodec.Decode(message.Bytes, out var problem) is not { } decoded)
         {
-            if (_complained.Count < 100 && _complained.Add((from, problem)))
-                _log.Warn($"cluster: {_nodes.NameOf(from.Node)} sent {problem}; ignoring it");
+            if (_reportedProblems.Count < 100 && _reportedProblems.Add((from, problem)))
+                _log.Warn($"cluster: {_nodes.GetName(from.Node)} sent {problem}; ignoring it");
             return;
         }
 
-        switch (said)
+        switch (decoded)
         {
             case Hello hello:
                 _nodes.Receive(from, hello);
-                if (_nodes.IsMismatched && !_book.IsMismatched)
+                if (_nodes.IsMismatched && !_ledger.IsMismatched)
                     _log.Error(
-                        $"cluster: {_nodes.NameOf(from.Node)} has a different node list in [cluster]; limits "
+                        $"cluster: {_nodes.GetName(from.Node)} has a different node list in [cluster]; limits "
                             + "are not shared until the lists match"
                     );
-                _book.IsMismatched = _nodes.IsMismatched;
+                _ledger.IsMismatched = _nodes.IsMismatched;
                 break;
-            case CancelAsked asked when from.Node != _book.Own:
-                _cancels.Receive(asked);
+            case NodeCancelRequest cancelRequest when from.Node != _ledger.LocalNode:
+                _cancels.Receive(cancelRequest);
                 break;
-            case CancelAnswered answered:
-                _cancels.Receive(from, answered);
+            case NodeCancelResponse cancelResponse:
+                _cancels.Receive(from, cancelResponse);
                 break;
-            case CommandGiven given:
-                _commands.Receive(_nodes.NameOf(from.Node), given);
+            case NodeCommandRequest commandRequest:
+                _commands.Receive(_nodes.GetName(from.Node), commandRequest);
                 break;
-            case CommandDone done:
-                _commands.Receive(from, done);
+            case NodeCommandResponse commandResponse:
+                _commands.Receive(from, commandResponse);
                 break;
             default:
-                _book.Receive(from.Node, said);
+                _ledger.Receive(from.Node, decoded);
                 break;
         }
     }
 
     private void Publish()
     {
-        _nodeRows = _nodes.Show(_book, _problem);
+        _nodeRows = _nodes.GetStatus(_ledger, _problem);
         _quorum =
             _problem is not null ? NoContact
-            : _book.IsQuorate ? 1
+            : _ledger.IsQuorate ? 1
             : 0;
-        _budgetRows = BudgetRows.Of(_book, _nodes);
+        _budgetRows = BudgetRows.Create(_ledger, _nodes);
     }
 }

@@ -10,42 +10,42 @@ namespace Dcp.Server.Cluster;
 internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, NodeTable nodes, Action<GroupMessage> send)
 {
     /// <summary>Additional time on top of the limit for a command on one node.</summary>
-    private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_gracePeriod = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<long, Given> _given = [];
+    private readonly Dictionary<long, PendingCommand> _pending = [];
     private IReadOnlyList<GroupMember> _members = [];
 
-    private sealed class Given(IReadOnlyList<GroupMember> members)
+    private sealed class PendingCommand(IReadOnlyList<GroupMember> members)
     {
-        internal Dictionary<GroupMember, (bool Ok, string Text)?> Answers { get; } =
+        internal Dictionary<GroupMember, (bool Ok, string Text)?> Results { get; } =
             members.ToDictionary(member => member, _ => ((bool, string)?)null);
 
         internal TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        internal void Look()
+        internal void CompleteIfDone()
         {
-            if (Answers.Values.All(answer => answer is not null))
+            if (Results.Values.All(result => result is not null))
                 Done.TrySetResult();
         }
     }
 
     /// <summary>Runs a command on all configured nodes, and returns their answers in order. Any thread.</summary>
-    internal async Task<IReadOnlyList<NodeAnswer>> RunAsync(string command)
+    internal async Task<IReadOnlyList<NodeResult>> RunAsync(string command)
     {
         var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
-        var begun = await link.AskAsync(() =>
+        var started = await link.InvokeAsync(() =>
             {
-                Given given = new(_members);
-                _given[id] = given;
-                send(new CommandGiven(id, command));
-                given.Look();
-                return given;
+                PendingCommand request = new(_members);
+                _pending[id] = request;
+                send(new NodeCommandRequest(id, command));
+                request.CompleteIfDone();
+                return request;
             })
             .ConfigureAwait(false);
         try
         {
-            await begun
-                .Done.Task.WaitAsync(NodeRun.Limit + s_grace, control.Host.Reactors[0].Clock)
+            await started
+                .Done.Task.WaitAsync(NodeCommandRunner.Timeout + s_gracePeriod, control.Host.Reactors[0].Clock)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -53,63 +53,63 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
             // The answers show which nodes are missing.
         }
 
-        return await link.AskAsync(() =>
+        return await link.InvokeAsync(() =>
             {
-                _given.Remove(id);
-                return nodes.Numbers.Select(node => AnswerOf(begun, node)).ToList();
+                _pending.Remove(id);
+                return nodes.NodeIds.Select(node => GetResult(started, node)).ToList();
             })
             .ConfigureAwait(false);
     }
 
     /// <summary>Sets the list of members. On the group's thread.</summary>
-    internal void Configure(IReadOnlyList<GroupMember> members)
+    internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
         _members = members;
-        foreach (var given in _given.Values)
+        foreach (var request in _pending.Values)
         {
             foreach (
-                var gone in given
-                    .Answers.Where(answer => answer.Value is null && !members.Contains(answer.Key))
-                    .Select(answer => answer.Key)
+                var departed in request
+                    .Results.Where(result => result.Value is null && !members.Contains(result.Key))
+                    .Select(result => result.Key)
                     .ToList()
             )
-                given.Answers[gone] = (false, "left the cluster before responding");
-            given.Look();
+                request.Results[departed] = (false, "left the cluster before responding");
+            request.CompleteIfDone();
         }
     }
 
     /// <summary>Handles an answer. On the group's thread.</summary>
-    internal void Receive(GroupMember from, CommandDone done)
+    internal void Receive(GroupMember from, NodeCommandResponse response)
     {
-        if (!_given.TryGetValue(done.Id, out var given) || !given.Answers.ContainsKey(from))
+        if (!_pending.TryGetValue(response.Id, out var request) || !request.Results.ContainsKey(from))
             return;
-        given.Answers[from] = (done.Ok, done.Text);
-        given.Look();
+        request.Results[from] = (response.Ok, response.Text);
+        request.CompleteIfDone();
     }
 
     /// <summary>Handles a command from any node, including this one. On the group's thread.</summary>
-    internal void Receive(string from, CommandGiven given)
+    internal void Receive(string from, NodeCommandRequest request)
     {
-        control.Host.Log.Note($"{given.Text} issued on {from} for all nodes");
-        _ = control.Host.Log.WatchAsync(RunHereAsync(given), given.Text);
+        control.Host.Log.Note($"{request.Text} issued on {from} for all nodes");
+        _ = control.Host.Log.WatchAsync(RunLocalAsync(request), request.Text);
     }
 
-    private async Task RunHereAsync(CommandGiven given)
+    private async Task RunLocalAsync(NodeCommandRequest request)
     {
-        var (ok, text) = await NodeRun.RunAsync(control, given.Text).ConfigureAwait(false);
-        if (text.Length > GroupCodec.LongestAnswer / 4)
-            text = text[..(GroupCodec.LongestAnswer / 4)];
-        link.Post(() => send(new CommandDone(given.Id, ok, text)));
+        var (ok, text) = await NodeCommandRunner.RunAsync(control, request.Text).ConfigureAwait(false);
+        if (text.Length > GroupCodec.MaxResultLength / 4)
+            text = text[..(GroupCodec.MaxResultLength / 4)];
+        link.Post(() => send(new NodeCommandResponse(request.Id, ok, text)));
     }
 
-    private NodeAnswer AnswerOf(Given given, int node)
+    private NodeResult GetResult(PendingCommand request, int node)
     {
-        var name = nodes.NameOf(node);
-        var found = given.Answers.FirstOrDefault(answer => answer.Key.Node == node);
+        var name = nodes.GetName(node);
+        var found = request.Results.FirstOrDefault(result => result.Key.Node == node);
         if (found.Key.Node != node)
-            return new NodeAnswer(name, false, "not reachable");
-        return found.Value is { } said
-            ? new NodeAnswer(name, said.Ok, said.Text)
-            : new NodeAnswer(name, false, "timed out");
+            return new NodeResult(name, false, "not reachable");
+        return found.Value is { } reply
+            ? new NodeResult(name, reply.Ok, reply.Text)
+            : new NodeResult(name, false, "timed out");
     }
 }

@@ -4,7 +4,7 @@ namespace Dcp.Server.Cluster;
 internal abstract record GroupEvent
 {
     /// <summary>The new list of members.</summary>
-    internal sealed record Membership(IReadOnlyList<GroupMember> Members) : GroupEvent;
+    internal sealed record MembershipChange(IReadOnlyList<GroupMember> Members) : GroupEvent;
 
     internal sealed record Message(GroupMember From, byte[] Bytes) : GroupEvent;
 

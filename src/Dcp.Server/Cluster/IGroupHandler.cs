@@ -5,21 +5,21 @@ internal interface IGroupHandler
 {
     /// <summary>The contact to the local Corosync is established. A membership follows.</summary>
     /// <param name="node">The number of this host in Corosync.</param>
-    void Connected(int node);
+    void OnConnected(int node);
 
-    void Receive(GroupEvent happened);
+    void Receive(GroupEvent groupEvent);
 
     /// <summary>
     /// There is no contact, because Corosync or its library is missing, or because the connection broke. Called again
     /// after each failed attempt.
     /// </summary>
-    void Lost(string why);
+    void OnDisconnected(string reason);
 
     /// <summary>Handles an error in dcp. The link then joins the group again.</summary>
-    void Failed(Exception exception);
+    void OnError(Exception exception);
 
     /// <summary>
     /// Called regularly, about every <see cref="Corosync.CorosyncLink.TickInterval"/>, with or without contact.
     /// </summary>
-    void Tick();
+    void OnTick();
 }

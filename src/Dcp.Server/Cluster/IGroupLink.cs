@@ -7,21 +7,21 @@ internal interface IGroupLink
     void Post(Action action);
 
     /// <summary>Any thread: the result of the function, which runs on the thread of the group's events.</summary>
-    Task<T> AskAsync<T>(Func<T> question)
+    Task<T> InvokeAsync<T>(Func<T> function)
     {
-        TaskCompletionSource<T> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<T> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
             try
             {
-                answer.SetResult(question());
+                result.SetResult(function());
             }
             catch (Exception exception)
             {
-                answer.SetException(exception);
+                result.SetException(exception);
             }
         });
-        return answer.Task;
+        return result.Task;
     }
 
     /// <summary>Sends a message to all members, including this one. On the thread of the group's events.</summary>

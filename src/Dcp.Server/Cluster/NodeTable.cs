@@ -1,6 +1,6 @@
 using Dcp.Server.Admin;
-using Dcp.Server.Cluster.Budgets;
 using Dcp.Server.Cluster.Protocol;
+using Dcp.Server.Cluster.SharedLimits;
 
 namespace Dcp.Server.Cluster;
 
@@ -12,7 +12,7 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     private IReadOnlyList<GroupMember> _members = [];
 
     /// <summary>A number that differs between different lists of nodes (FNV-1a).</summary>
-    internal long Layout =>
+    internal long LayoutHash =>
         (long)
             _names
                 .SelectMany(name => name + '\n')
@@ -21,42 +21,42 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     /// <summary>A member has another list of nodes, or is not in this one's list.</summary>
     internal bool IsMismatched =>
         _members.Any(member =>
-            !IsNode(member.Node) || (_hellos.TryGetValue(member, out var hello) && hello.Layout != Layout)
+            !IsNode(member.Node) || (_hellos.TryGetValue(member, out var hello) && hello.LayoutHash != LayoutHash)
         );
 
     /// <summary>The nodes' numbers in Corosync, without removed nodes.</summary>
-    internal IReadOnlyList<int> Numbers { get; private set; } = NumbersOf(names);
+    internal IReadOnlyList<int> NodeIds { get; private set; } = GetNodeIds(names);
 
-    internal bool IsNode(int node) => Numbers.Contains(node);
+    internal bool IsNode(int node) => NodeIds.Contains(node);
 
-    internal void Adopt(IReadOnlyList<string> names)
+    internal void SetNodes(IReadOnlyList<string> names)
     {
         _names = names;
-        Numbers = NumbersOf(names);
+        NodeIds = GetNodeIds(names);
         _members = [];
         _hellos.Clear();
     }
 
-    internal string NameOf(int node) => IsNode(node) ? _names[node - 1] : $"node {node}";
+    internal string GetName(int node) => IsNode(node) ? _names[node - 1] : $"node {node}";
 
-    internal void Configure(IReadOnlyList<GroupMember> members)
+    internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
         _members = members;
-        foreach (var gone in _hellos.Keys.Except(members).ToList())
-            _hellos.Remove(gone);
+        foreach (var departed in _hellos.Keys.Except(members).ToList())
+            _hellos.Remove(departed);
     }
 
     internal void Receive(GroupMember from, Hello hello) => _hellos[from] = hello;
 
     /// <param name="problem">The reason why there is no contact; null if there is.</param>
-    internal IReadOnlyList<NodeStatus> Show(BudgetBook book, string? problem)
+    internal IReadOnlyList<NodeStatus> GetStatus(BudgetLedger ledger, string? problem)
     {
-        List<NodeStatus> rows = [.. Numbers.Select(node => Row(node, book, problem))];
+        List<NodeStatus> rows = [.. NodeIds.Select(node => Row(node, ledger, problem))];
         rows.AddRange(
             _members
                 .Where(member => !IsNode(member.Node))
                 .Select(member => new NodeStatus(
-                    NameOf(member.Node),
+                    GetName(member.Node),
                     member.Node,
                     "member",
                     member.Process,
@@ -67,30 +67,30 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
         return rows;
     }
 
-    private NodeStatus Row(int node, BudgetBook book, string? problem)
+    private NodeStatus Row(int node, BudgetLedger ledger, string? problem)
     {
         var name = _names[node - 1];
         if (problem is not null)
             return new NodeStatus(name, node, "unknown", 0, "", problem);
-        var here = _members.Where(member => member.Node == node).ToList();
-        if (here.Count == 0)
-            return new NodeStatus(name, node, book.KnowledgeOf(node).IsOff ? "off" : "absent", 0, "", "");
-        _hellos.TryGetValue(here[0], out var hello);
+        var nodeMembers = _members.Where(member => member.Node == node).ToList();
+        if (nodeMembers.Count == 0)
+            return new NodeStatus(name, node, ledger.GetKnowledge(node).IsOff ? "off" : "absent", 0, "", "");
+        _hellos.TryGetValue(nodeMembers[0], out var hello);
         var detail =
-            here.Count > 1 ? "more than one dcp process is running"
-            : hello is not null && hello.Layout != Layout ? "its node list in [cluster] differs"
-            : node == book.Own && !book.IsQuorate ? "no quorum"
+            nodeMembers.Count > 1 ? "more than one dcp process is running"
+            : hello is not null && hello.LayoutHash != LayoutHash ? "its node list in [cluster] differs"
+            : node == ledger.LocalNode && !ledger.IsQuorate ? "no quorum"
             : "";
         return new NodeStatus(
             name,
             node,
-            node == book.Own ? "self" : "member",
-            here[0].Process,
+            node == ledger.LocalNode ? "self" : "member",
+            nodeMembers[0].Process,
             hello?.Version ?? "",
             detail
         );
     }
 
-    private static IReadOnlyList<int> NumbersOf(IReadOnlyList<string> names) =>
+    private static IReadOnlyList<int> GetNodeIds(IReadOnlyList<string> names) =>
         [.. Enumerable.Range(1, names.Count).Where(node => names[node - 1].Length > 0)];
 }

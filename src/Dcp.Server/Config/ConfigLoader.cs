@@ -1,8 +1,8 @@
-using Dcp.Server.Config.Checks;
 using Dcp.Server.Config.Hba;
 using Dcp.Server.Config.Ini;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Config.Secrets;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Validation;
 
 namespace Dcp.Server.Config;
 
@@ -17,7 +17,7 @@ public static class ConfigLoader
     public static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) Load(string path, DcpConfig? before = null)
     {
         ProblemList problems = new();
-        IniReader reader = new(problems, Sections.WhyNot);
+        IniReader reader = new(problems, Sections.Validate);
         reader.ReadFile(path);
         // A file that cannot be read has no other problems.
         if (reader.Files.Count == 0)
@@ -39,7 +39,7 @@ public static class ConfigLoader
         // Without the entry of a faulty variable, the other checks would report the wrong things.
         if (problems.HasErrors)
             return (null, problems.ToList());
-        IniReader reader = new(problems, Sections.WhyNot);
+        IniReader reader = new(problems, Sections.Validate);
         if (source.File is not null)
             reader.ReadFile(source.File);
         return source.File is not null && reader.Files.Count == 0
@@ -51,7 +51,7 @@ public static class ConfigLoader
     public static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) LoadText(string text, string file)
     {
         ProblemList problems = new();
-        IniReader reader = new(problems, Sections.WhyNot);
+        IniReader reader = new(problems, Sections.Validate);
         reader.ReadText(text, file);
         return Finish(reader, problems, file);
     }
@@ -64,7 +64,7 @@ public static class ConfigLoader
     internal static (PoolerSettings? Settings, IReadOnlyList<ConfigProblem> Problems) LoadSettings(ConfigSource source)
     {
         ProblemList problems = new();
-        IniReader reader = new(problems, Sections.WhyNot) { AlsoIn = Path.GetDirectoryName(source.File) };
+        IniReader reader = new(problems, Sections.Validate) { FallbackDirectory = Path.GetDirectoryName(source.File) };
         if (source.File is not null)
             reader.ReadFile(source.File);
         var added = source.Variables is null ? [] : VariableConfig.Read(source.File, source.Variables, problems).All;
@@ -75,20 +75,20 @@ public static class ConfigLoader
     }
 
     /// <summary>The configuration after a reload: settings that need a restart keep their value and origin.</summary>
-    internal static DcpConfig Reloaded(DcpConfig running, DcpConfig read)
+    internal static DcpConfig MergeReloaded(DcpConfig running, DcpConfig loaded)
     {
-        Dictionary<string, Position> written = new(read.Written, StringComparer.Ordinal);
-        foreach (var setting in SettingsTable.Held(running.Pooler, read.Pooler))
+        Dictionary<string, Position> positions = new(loaded.SettingPositions, StringComparer.Ordinal);
+        foreach (var setting in SettingsTable.FindPendingRestart(running.Pooler, loaded.Pooler))
         {
-            written.Remove(setting.Name);
-            if (running.Written.TryGetValue(setting.Name, out var at))
-                written[setting.Name] = at;
+            positions.Remove(setting.Name);
+            if (running.SettingPositions.TryGetValue(setting.Name, out var at))
+                positions[setting.Name] = at;
         }
 
-        return read with
+        return loaded with
         {
-            Pooler = SettingsTable.Reloaded(running.Pooler, read.Pooler),
-            Written = written,
+            Pooler = SettingsTable.MergeReloaded(running.Pooler, loaded.Pooler),
+            SettingPositions = positions,
         };
     }
 
@@ -96,20 +96,20 @@ public static class ConfigLoader
     /// The configuration with other settings. Reads the files of users and rules if their names have changed. If a file
     /// cannot be read, this is reported and the old content is kept.
     /// </summary>
-    internal static DcpConfig With(DcpConfig config, PoolerSettings settings, ProblemList problems)
+    internal static DcpConfig WithSettings(DcpConfig config, PoolerSettings settings, ProblemList problems)
     {
         var old = config.Pooler;
         Position at = new(settings.ConfFile ?? "", 0);
-        Dictionary<string, Position> written = new(config.Written, StringComparer.Ordinal);
-        foreach (var setting in SettingsTable.Differences(old, settings))
-            written[setting.Name] = new Position("SET", 0);
-        var changed = config with { Pooler = settings, Written = written };
+        Dictionary<string, Position> positions = new(config.SettingPositions, StringComparer.Ordinal);
+        foreach (var setting in SettingsTable.FindDifferences(old, settings))
+            positions[setting.Name] = new Position("SET", 0);
+        var changed = config with { Pooler = settings, SettingPositions = positions };
         if (settings.AuthFile != old.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
             changed = changed with
             {
                 Secrets = UserList
                     .Read(settings.AuthFile, problems, at, ProblemSeverity.Error)
-                    ?.Or(config.VariableUsers)
+                    ?.Union(config.VariableUsers)
                     ?? config.Secrets,
             };
         if (settings.AuthHbaFile != old.AuthHbaFile || settings.AuthIdentFile != old.AuthIdentFile)
@@ -127,12 +127,12 @@ public static class ConfigLoader
     {
         ConfigDraft draft = new(path, problems);
         foreach (var (section, at) in reader.Sections)
-            draft.Begin(section, at);
+            draft.BeginSection(section, at);
         foreach (var entry in reader.Entries)
             draft.Add(entry);
         foreach (var entry in added?.All ?? [])
         {
-            draft.Begin(entry.Section, entry.At);
+            draft.BeginSection(entry.Section, entry.At);
             draft.Add(entry);
         }
 
@@ -143,19 +143,19 @@ public static class ConfigLoader
         }
 
         if (draft.Pooler.Strict)
-            problems.Harden();
+            problems.MakeStrict();
         var users = added?.Users ?? UserList.Empty;
-        var listed = SecretsOf(draft, users);
-        var secrets = (listed ?? before?.Secrets ?? UserList.Empty).Or(users);
+        var fileUsers = LoadSecrets(draft, users);
+        var secrets = (fileUsers ?? before?.Secrets ?? UserList.Empty).Union(users);
         var config = draft.Build(secrets, [.. reader.Files, .. added?.Files ?? []]) with
         {
             VariableUsers = users,
             IsInContainer = added?.Variables.IsInContainer == true,
-            Hba = HbaFiles.Read(draft.Pooler, problems, draft.PositionOf) ?? before?.Hba ?? HbaRules.Empty,
+            Hba = HbaFiles.Read(draft.Pooler, problems, draft.GetPosition) ?? before?.Hba ?? HbaRules.Empty,
         };
         // In a container, a mounted file often belongs to another user.
-        var isLocked = config.IsInContainer && listed is null && Path.Exists(draft.Pooler.AuthFile);
-        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canAsk: !isLocked) };
+        var isLocked = config.IsInContainer && fileUsers is null && Path.Exists(draft.Pooler.AuthFile);
+        config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canRunAuthQuery: !isLocked) };
         GlobalChecks.Run(config, draft);
         TlsChecks.Run(config, draft);
         EntryChecks.Run(config, draft);
@@ -171,14 +171,15 @@ public static class ConfigLoader
     private static bool IsMissingInImage(string path) => ImageFiles.IsUserList(path) && !Path.Exists(path);
 
     /// <summary>Null if there is a file that cannot be read.</summary>
-    private static UserList? SecretsOf(ConfigDraft draft, UserList ofVariables)
+    private static UserList? LoadSecrets(ConfigDraft draft, UserList variableUsers)
     {
         var path = draft.Pooler.AuthFile;
         // PgBouncer's images create the file for the users of their variables.
-        if (string.IsNullOrEmpty(path) || (ofVariables.Count > 0 && IsMissingInImage(path)))
+        if (string.IsNullOrEmpty(path) || (variableUsers.Count > 0 && IsMissingInImage(path)))
             return UserList.Empty;
         // With auth_type any, the file is only needed for passwords of forced users, and PgBouncer starts without it.
-        var whenUnreadable = draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.Fault;
-        return UserList.Read(path, draft.Problems, draft.PositionOf("auth_file"), whenUnreadable);
+        var unreadableSeverity =
+            draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.Fault;
+        return UserList.Read(path, draft.Problems, draft.GetPosition("auth_file"), unreadableSeverity);
     }
 }

@@ -1,8 +1,8 @@
 using System.Net;
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Frontends;
 
@@ -10,202 +10,202 @@ namespace Dcp.Server.Frontends;
 /// A running <c>[frontend]</c>: its listeners, sessions and targets, and the clients that wait for a target. Any
 /// thread, unless a member says otherwise; one lock for the queue and the number of sessions.
 /// </summary>
-internal sealed class Frontend : IAddressOwner
+internal sealed class Frontend : IListenerOwner
 {
     private readonly PoolerLog _log;
-    private readonly PassSessions[] _sessions;
+    private readonly TcpProxySessionList[] _sessions;
     private readonly Lock _gate = new();
-    private readonly LinkedList<PassSession> _queue = new();
+    private readonly LinkedList<TcpProxySession> _queue = new();
     private readonly FrontendCounters _counters;
-    private int _most;
-    private int _taken;
-    private int _connected;
-    private long _peak;
+    private int _maxSessions;
+    private int _activeCount;
+    private int _clientCount;
+    private long _peakClients;
     private int _queuePeak;
 
     internal Frontend(
         FrontendConfig config,
         IReadOnlyList<Reactor> reactors,
         PoolerLog log,
-        Func<Frontend, TargetSet> targets
+        Func<Frontend, TargetSet> createTargets
     )
     {
         _log = log;
         _counters = new FrontendCounters(reactors[0].Clock);
-        _sessions = [.. reactors.Select(reactor => new PassSessions(reactor, Count))];
+        _sessions = [.. reactors.Select(reactor => new TcpProxySessionList(reactor, RecordStats))];
         Config = config;
-        Targets = targets(this);
+        Targets = createTargets(this);
         Configure(config);
     }
 
-    /// <summary>The present settings. A reload replaces them, and sessions keep those from their beginning.</summary>
+    /// <summary>The current settings. A reload replaces them, and sessions keep those from their beginning.</summary>
     internal FrontendConfig Config { get; private set; }
 
     internal TargetSet Targets { get; }
 
     internal string Name => Config.Name;
 
-    public string Title => TitleOf(Config);
+    public string Title => FormatTitle(Config);
 
     public IReadOnlyList<BindAddress> Binds => Config.Binds;
 
-    public ListenSettings ListenOptions => ListenOptionsOf(Config);
+    public ListenSettings ListenOptions => GetListenOptions(Config);
 
     public List<Listener> Listeners { get; } = [];
 
     /// <summary>The number of connected clients, waiting or not.</summary>
-    internal int Clients => Volatile.Read(ref _connected);
+    internal int ClientCount => Volatile.Read(ref _clientCount);
 
     /// <summary>The socket options for connections to servers.</summary>
     internal SocketSettings Sockets { get; private set; } = SocketSettings.Default;
 
-    internal static string TitleOf(FrontendConfig config) => $"frontend \"{config.Name}\"";
+    internal static string FormatTitle(FrontendConfig config) => $"frontend \"{config.Name}\"";
 
-    internal static ListenSettings ListenOptionsOf(FrontendConfig config) =>
-        new() { Backlog = config.Backlog, Sockets = SocketsOf(config) };
+    internal static ListenSettings GetListenOptions(FrontendConfig config) =>
+        new() { Backlog = config.Backlog, Sockets = GetSocketSettings(config) };
 
     internal void Configure(FrontendConfig config)
     {
         Config = config;
-        Sockets = SocketsOf(config);
-        _most = MostOf(config);
+        Sockets = GetSocketSettings(config);
+        _maxSessions = GetMaxSessions(config);
         Targets.Configure(config.Balance, config.Servers, config.AllBackups);
-        CallNext();
+        WakeNext();
     }
 
     /// <summary>Accepts a new client. On its reactor.</summary>
     public void Accept(Connection connection)
     {
         Interlocked.Increment(ref _counters.Total);
-        _counters.ConnectionRate.Count();
-        var connected = Interlocked.Increment(ref _connected);
-        Highest.Raise(ref _peak, connected);
-        PassSession session = new(this, connection);
+        _counters.ConnectionRate.Increment();
+        var connected = Interlocked.Increment(ref _clientCount);
+        AtomicMax.Update(ref _peakClients, connected);
+        TcpProxySession session = new(this, connection);
         _sessions[connection.Reactor.Index].Add(session);
         _ = session.RunAsync();
     }
 
-    internal void Failed(Exception exception) => _log.InternalError(exception, Name);
+    internal void OnError(Exception exception) => _log.InternalError(exception, Name);
 
     /// <summary>Counts a session, which begins when the client's address is known. On its reactor.</summary>
-    internal void Began()
+    internal void OnSessionStarted()
     {
-        Interlocked.Increment(ref _counters.Began);
-        _counters.SessionRate.Count();
-        Highest.Raise(ref _counters.MostOpen, Interlocked.Increment(ref _counters.Open));
+        Interlocked.Increment(ref _counters.SessionsStarted);
+        _counters.SessionRate.Increment();
+        AtomicMax.Update(ref _counters.PeakSessions, Interlocked.Increment(ref _counters.OpenSessions));
     }
 
-    /// <summary>Counts a session that continues with another member, because this one could not be reached.</summary>
-    internal void Redispatched(Member from)
+    /// <summary>Counts a session that continues with another target, because this one could not be reached.</summary>
+    internal void OnRedispatched(TargetState from)
     {
-        Interlocked.Increment(ref _counters.Passed.Redispatches);
-        Interlocked.Increment(ref from.Passed.Redispatches);
+        Interlocked.Increment(ref _counters.Outcomes.Redispatches);
+        Interlocked.Increment(ref from.Outcomes.Redispatches);
     }
 
     /// <summary>
-    /// Gives the session a member if there is room and no client is before it. Otherwise it waits and is called. On its
-    /// reactor.
+    /// Gives the session a target if there is capacity and no client is before it. Otherwise it waits and is woken. On
+    /// its reactor.
     /// </summary>
-    internal Turn TryTake(PassSession session, BalanceRequest request, out Member? member)
+    internal AcquireResult TryAcquire(TcpProxySession session, BalanceRequest request, out TargetState? target)
     {
-        Turn turn;
+        AcquireResult result;
         lock (_gate)
-            turn = Take(session, request, out member);
-        // There may be a place for the next session too, or the one that this session cannot use.
-        if (turn is Turn.Taken or Turn.None)
-            CallNext();
-        return turn;
+            result = AcquireLocked(session, request, out target);
+        // There may be a slot for the next session too, or the one that this session cannot use.
+        if (result is AcquireResult.Acquired or AcquireResult.NoTarget)
+            WakeNext();
+        return result;
     }
 
-    private Turn Take(PassSession session, BalanceRequest request, out Member? member)
+    private AcquireResult AcquireLocked(TcpProxySession session, BalanceRequest request, out TargetState? target)
     {
-        member = null;
-        if (session.Place is not null)
-            return Turn.Waits;
-        var isCalled = session.IsCalled;
-        session.IsCalled = false;
-        var isFull = _taken >= _most || (!isCalled && _queue.Count > 0);
+        target = null;
+        if (session.QueueNode is not null)
+            return AcquireResult.Queued;
+        var isWoken = session.IsWoken;
+        session.IsWoken = false;
+        var isFull = _activeCount >= _maxSessions || (!isWoken && _queue.Count > 0);
         if (!isFull)
-            member = Targets.Choose(request, out isFull);
-        if (member is not null)
+            target = Targets.Acquire(request, out isFull);
+        if (target is not null)
         {
-            _taken++;
-            return Turn.Taken;
+            _activeCount++;
+            return AcquireResult.Acquired;
         }
 
         if (!isFull)
-            return Turn.None;
-        if (!isCalled && _queue.Count >= Math.Max(Config.Backlog, Config.MaxConn))
-            return Turn.QueueFull;
-        session.Place = isCalled ? _queue.AddFirst(session) : _queue.AddLast(session);
+            return AcquireResult.NoTarget;
+        if (!isWoken && _queue.Count >= Math.Max(Config.Backlog, Config.MaxConn))
+            return AcquireResult.QueueFull;
+        session.QueueNode = isWoken ? _queue.AddFirst(session) : _queue.AddLast(session);
         _queuePeak = Math.Max(_queuePeak, _queue.Count);
-        return Turn.Waits;
+        return AcquireResult.Queued;
     }
 
-    internal void Give(Member member)
+    internal void Release(TargetState target)
     {
         lock (_gate)
         {
-            TargetSet.Give(member);
-            _taken--;
+            TargetSet.Release(target);
+            _activeCount--;
         }
 
-        CallNext();
+        WakeNext();
     }
 
-    /// <summary>Removes the session from the queue. If it had just been called, the next one is.</summary>
-    internal void LeaveQueue(PassSession session)
+    /// <summary>Removes the session from the queue. If it had just been woken, the next one is.</summary>
+    internal void LeaveQueue(TcpProxySession session)
     {
         lock (_gate)
         {
-            if (session.Place is { } place)
-                _queue.Remove(place);
-            session.Place = null;
+            if (session.QueueNode is { } node)
+                _queue.Remove(node);
+            session.QueueNode = null;
         }
 
-        if (session.IsCalled)
-            CallNext();
+        if (session.IsWoken)
+            WakeNext();
     }
 
-    /// <summary>Handles a change of a member's state, by checks or an operator.</summary>
-    internal void TargetChanged(Member member)
+    /// <summary>Handles a change of a target's state, by checks or an operator.</summary>
+    internal void OnTargetChanged(TargetState target)
     {
-        if (!member.IsUp && member.Entry.CutsWhenDown)
-            Cut(session => ReferenceEquals(session.Member, member), PassEnd.ServerDown);
-        if (member.IsOpen)
-            CallNext();
+        if (!target.IsUp && target.Entry.ClosesConnectionsWhenDown)
+            Terminate(session => ReferenceEquals(session.Target, target), TerminationState.ServerDown);
+        if (target.IsAvailable)
+            WakeNext();
     }
 
-    internal void Cut(Func<PassSession, bool> which, PassEnd end)
+    internal void Terminate(Func<TcpProxySession, bool> predicate, TerminationState termination)
     {
         foreach (var sessions in _sessions)
-            sessions.Reactor.Post(() => sessions.Cut(which, end));
+            sessions.Reactor.Post(() => sessions.Terminate(predicate, termination));
     }
 
     /// <summary>Removes a session that has ended. On its reactor.</summary>
-    internal void Ended(PassSession session)
+    internal void OnSessionEnded(TcpProxySession session)
     {
         _sessions[session.Reactor.Index].Remove(session);
-        Count(session);
-        if (session.End == PassEnd.BadHeader)
+        RecordStats(session);
+        if (session.Termination == TerminationState.BadHeader)
             Interlocked.Increment(ref _counters.Denied);
-        if (session.HasBegun)
-            Interlocked.Decrement(ref _counters.Open);
-        Count(_counters.Passed, session);
-        if (session.Asked is { } asked)
-            Count(asked.Passed, session);
-        if (session.Member is { } member)
-            Give(member);
-        _log.Closes.Count(CloseSide.Frontend, session.End.Reason);
+        if (session.HasStarted)
+            Interlocked.Decrement(ref _counters.OpenSessions);
+        RecordStats(_counters.Outcomes, session);
+        if (session.LastTarget is { } lastTarget)
+            RecordStats(lastTarget.Outcomes, session);
+        if (session.Target is { } target)
+            Release(target);
+        _log.Closes.Increment(CloseSide.Frontend, session.Termination.Reason);
         if (Config.Log)
-            PassLine.Write(_log, session, this);
-        Interlocked.Decrement(ref _connected);
+            TcpLogLine.Write(_log, session, this);
+        Interlocked.Decrement(ref _clientCount);
     }
 
     /// <summary>
     /// A hash of the address without the port, so that all connections of a client reach the same target.
     /// </summary>
-    internal ulong Hash(EndPoint? source)
+    internal ulong HashSource(EndPoint? source)
     {
         if (Config.Balance.Kind != BalanceKind.Source || source is not IPEndPoint ip)
             return 0;
@@ -218,9 +218,9 @@ internal sealed class Frontend : IAddressOwner
         return hash;
     }
 
-    internal int Taken => Volatile.Read(ref _taken);
+    internal int ActiveCount => Volatile.Read(ref _activeCount);
 
-    internal int Waiting
+    internal int WaitingCount
     {
         get
         {
@@ -233,40 +233,43 @@ internal sealed class Frontend : IAddressOwner
         new(
             Config,
             [.. Listeners.Select(listener => listener.LocalEndPoint)],
-            _most,
-            Clients,
-            _peak,
-            Waiting,
+            _maxSessions,
+            ClientCount,
+            _peakClients,
+            WaitingCount,
             _queuePeak,
             _counters,
             Targets.Members
         );
 
     /// <summary>Adds a session's bytes since the last call.</summary>
-    private void Count(PassSession session)
+    private void RecordStats(TcpProxySession session)
     {
-        var (received, sent) = (session.Received - session.Counted.Received, session.Sent - session.Counted.Sent);
+        var (received, sent) = (
+            session.BytesReceived - session.CountedBytes.BytesReceived,
+            session.BytesSent - session.CountedBytes.BytesSent
+        );
         if (received == 0 && sent == 0)
             return;
-        session.Counted = (session.Received, session.Sent);
-        Interlocked.Add(ref _counters.Received, received);
-        Interlocked.Add(ref _counters.Sent, sent);
-        session.Member?.Count(received, sent);
+        session.CountedBytes = (session.BytesReceived, session.BytesSent);
+        Interlocked.Add(ref _counters.BytesReceived, received);
+        Interlocked.Add(ref _counters.BytesSent, sent);
+        session.Target?.RecordTraffic(received, sent);
     }
 
     /// <summary>Counts the result of a session. Its times only count if it had a server.</summary>
-    private static void Count(PassCounters counters, PassSession session)
+    private static void RecordStats(ProxyCounters counters, TcpProxySession session)
     {
-        var end = session.End;
-        if (end.IsFailure)
-            Interlocked.Increment(ref counters.Refused);
-        if (end.IsByClient)
+        var termination = session.Termination;
+        if (termination.IsFailure)
+            Interlocked.Increment(ref counters.Rejected);
+        if (termination.IsClientAbort)
             Interlocked.Increment(ref counters.ClientAborts);
-        if (end.IsByServer)
+        if (termination.IsServerAbort)
             Interlocked.Increment(ref counters.ServerAborts);
-        if (end == PassEnd.ServerAborted)
+        if (termination == TerminationState.ServerAborted)
             Interlocked.Increment(ref counters.ResponseErrors);
-        if (session.Member is null || session.ConnectedAt < session.ChosenAt)
+        if (session.Target is null || session.ConnectedAt < session.ChosenAt)
             return;
         var reactor = session.Reactor;
         counters.Queue.Add(reactor.Elapsed(session.AcceptedAt, session.ChosenAt));
@@ -278,23 +281,24 @@ internal sealed class Frontend : IAddressOwner
     /// The limit of clients. Without maxconn, it follows from the limit of open files, because waiting in a queue is
     /// better than a failed connection to a server.
     /// </summary>
-    private static int MostOf(FrontendConfig config) => config.MaxConn > 0 ? config.MaxConn : FileLimit.MostPairs();
+    private static int GetMaxSessions(FrontendConfig config) =>
+        config.MaxConn > 0 ? config.MaxConn : FileLimit.GetMaxPairs();
 
-    private static SocketSettings SocketsOf(FrontendConfig config) => new() { KeepAlive = config.TcpKeepAlive };
+    private static SocketSettings GetSocketSettings(FrontendConfig config) => new() { KeepAlive = config.TcpKeepAlive };
 
-    private void CallNext()
+    private void WakeNext()
     {
-        PassSession next;
+        TcpProxySession next;
         lock (_gate)
         {
-            if (_queue.First is not { } first || _taken >= _most)
+            if (_queue.First is not { } first || _activeCount >= _maxSessions)
                 return;
             _queue.Remove(first);
             next = first.Value;
-            next.Place = null;
-            next.IsCalled = true;
+            next.QueueNode = null;
+            next.IsWoken = true;
         }
 
-        next.Call();
+        next.Wake();
     }
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Frontends;
 
@@ -9,19 +9,19 @@ internal sealed class FrontendCounters(TimeProvider clock)
     internal long Total;
 
     /// <summary>Connections that became sessions. The others sent no PROXY header although one was required.</summary>
-    internal long Began;
+    internal long SessionsStarted;
 
-    /// <summary>Present sessions, and the largest number of them.</summary>
-    internal long Open;
-    internal long MostOpen;
+    /// <summary>Current sessions, and the largest number of them.</summary>
+    internal long OpenSessions;
+    internal long PeakSessions;
 
-    internal long Received;
-    internal long Sent;
+    internal long BytesReceived;
+    internal long BytesSent;
     internal long Denied;
 
     internal RateCounter ConnectionRate { get; } = new(clock);
 
     internal RateCounter SessionRate { get; } = new(clock);
 
-    internal PassCounters Passed { get; } = new();
+    internal ProxyCounters Outcomes { get; } = new();
 }

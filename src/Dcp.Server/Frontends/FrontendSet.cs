@@ -1,8 +1,8 @@
 using System.Net;
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Frontends;
@@ -19,13 +19,14 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
     private volatile Frontend[] _all = [];
 
     /// <summary>Frontends that are no longer configured but still have clients.</summary>
-    private volatile Frontend[] _leaving = [];
+    private volatile Frontend[] _draining = [];
 
     /// <summary>The frontends in the order of the file.</summary>
     internal IReadOnlyList<Frontend> All => _all;
 
     /// <summary>The number of clients of all frontends.</summary>
-    internal int Clients => _all.Sum(frontend => frontend.Clients) + _leaving.Sum(frontend => frontend.Clients);
+    internal int ClientCount =>
+        _all.Sum(frontend => frontend.ClientCount) + _draining.Sum(frontend => frontend.ClientCount);
 
     /// <summary>
     /// Applies a changed configuration. Returns the new and the removed frontends; the caller opens and closes their
@@ -40,59 +41,59 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
         List<Frontend> added = [];
         foreach (var config in configs)
         {
-            if (before.GetValueOrDefault(config.Name) is { } known)
+            if (before.GetValueOrDefault(config.Name) is { } existing)
             {
-                known.Configure(config);
-                all.Add(known);
+                existing.Configure(config);
+                all.Add(existing);
                 continue;
             }
 
-            Frontend frontend = new(config, reactors, log, Targets);
+            Frontend frontend = new(config, reactors, log, CreateTargets);
             added.Add(frontend);
             all.Add(frontend);
         }
 
         Frontend[] removed = [.. _all.Except(all)];
-        foreach (var gone in removed)
-            gone.Targets.Stop();
-        _leaving = [.. _leaving.Where(frontend => frontend.Clients > 0), .. removed];
+        foreach (var old in removed)
+            old.Targets.Stop();
+        _draining = [.. _draining.Where(frontend => frontend.ClientCount > 0), .. removed];
         _all = [.. all];
         foreach (var frontend in added)
             frontend.Targets.Start();
         return (added, removed);
     }
 
-    /// <summary>Does the regular work for all frontends. Called a few times a second.</summary>
-    internal void Care()
+    /// <summary>Runs periodic maintenance for all frontends. Called a few times a second.</summary>
+    internal void OnHeartbeat()
     {
         foreach (var frontend in _all)
-            frontend.Targets.Care();
+            frontend.Targets.OnHeartbeat();
     }
 
     /// <summary>Closes every connection.</summary>
-    internal void CutAll()
+    internal void TerminateAll()
     {
-        foreach (var frontend in _all.Concat(_leaving))
-            frontend.Cut(_ => true, PassEnd.Killed);
+        foreach (var frontend in _all.Concat(_draining))
+            frontend.Terminate(_ => true, TerminationState.Killed);
     }
 
     /// <summary>
-    /// Closes the connections of clients whose local address matches <paramref name="isGone"/>, because they could
-    /// receive nothing more.
+    /// Closes the connections of clients whose local address matches <paramref name="isAddressRemoved"/>, because they
+    /// could receive nothing more.
     /// </summary>
-    internal void CutAt(Func<EndPoint?, bool> isGone)
+    internal void TerminateAt(Func<EndPoint?, bool> isAddressRemoved)
     {
-        foreach (var frontend in _all.Concat(_leaving))
-            frontend.Cut(session => isGone(session.Destination), PassEnd.Killed);
+        foreach (var frontend in _all.Concat(_draining))
+            frontend.Terminate(session => isAddressRemoved(session.Destination), TerminationState.Killed);
     }
 
-    private TargetSet Targets(Frontend frontend)
+    private TargetSet CreateTargets(Frontend frontend)
     {
-        TargetServices services = new(reactors, resolver, log, AccessOf) { Changed = frontend.TargetChanged };
+        TargetServices services = new(reactors, resolver, log, GetCheckAccess) { OnChanged = frontend.OnTargetChanged };
         return new TargetSet(frontend.Name, services, frontend.Config.Balance, frontend.Config.Servers);
     }
 
-    private static CheckAccess AccessOf(TargetEntry entry)
+    private static CheckAccess GetCheckAccess(TargetEntry entry)
     {
         var user = entry.Check.User ?? CheckUser;
         var credentials = entry.Check.Password is { } password

@@ -14,18 +14,18 @@ namespace Dcp.Server.Frontends;
 internal static class ProxyHeader
 {
     /// <summary>Longest line of version 1, with CR LF.</summary>
-    private const int LongestLine = 107;
+    private const int MaxV1Length = 107;
 
     /// <summary>
     /// Longest accepted header of version 2, with all its extensions. A longer one is probably malicious.
     /// </summary>
-    private const int LongestBinary = 4096;
+    private const int MaxV2Length = 4096;
 
-    private const int BinaryHead = 16;
+    private const int V2HeaderLength = 16;
 
-    private static ReadOnlySpan<byte> Signature => "\r\n\r\n\0\r\nQUIT\n"u8;
+    private static ReadOnlySpan<byte> V2Signature => "\r\n\r\n\0\r\nQUIT\n"u8;
 
-    private static ReadOnlySpan<byte> Word => "PROXY "u8;
+    private static ReadOnlySpan<byte> V1Prefix => "PROXY "u8;
 
     /// <summary>
     /// Reads the header at the beginning of <paramref name="input"/>. True with <paramref name="length"/> &gt; 0 if
@@ -35,14 +35,14 @@ internal static class ProxyHeader
     {
         length = 0;
         addresses = default;
-        if (StartsLike(input, Signature))
-            return input.Length < BinaryHead || TryReadBinary(input, out length, out addresses);
-        return StartsLike(input, Word) && TryReadLine(input, out length, out addresses);
+        if (MatchesPrefix(input, V2Signature))
+            return input.Length < V2HeaderLength || TryReadV2(input, out length, out addresses);
+        return MatchesPrefix(input, V1Prefix) && TryReadV1(input, out length, out addresses);
     }
 
     /// <summary>The bytes begin like a header, whatever follows.</summary>
-    internal static bool IsBegun(ReadOnlySpan<byte> input) =>
-        input.Length >= sizeof(int) && (StartsLike(input, Signature) || StartsLike(input, Word));
+    internal static bool HasSignature(ReadOnlySpan<byte> input) =>
+        input.Length >= sizeof(int) && (MatchesPrefix(input, V2Signature) || MatchesPrefix(input, V1Prefix));
 
     /// <summary>The header for a client. Addresses are left out unless both are of the same IP family.</summary>
     internal static byte[] Write(ProxyProtocol version, EndPoint? source, EndPoint? destination)
@@ -51,20 +51,20 @@ internal static class ProxyHeader
         if (from is null || to is null)
             (from, to) = (null, null);
         else if (from.AddressFamily != to.AddressFamily)
-            (from, to) = (Wide(from), Wide(to));
-        return version == ProxyProtocol.V1 ? WriteLine(from, to) : WriteBinary(from, to);
+            (from, to) = (MapToIPv6(from), MapToIPv6(to));
+        return version == ProxyProtocol.V1 ? WriteV1(from, to) : WriteV2(from, to);
     }
 
-    private static bool StartsLike(ReadOnlySpan<byte> input, ReadOnlySpan<byte> start) =>
+    private static bool MatchesPrefix(ReadOnlySpan<byte> input, ReadOnlySpan<byte> start) =>
         input[..Math.Min(input.Length, start.Length)].SequenceEqual(start[..Math.Min(input.Length, start.Length)]);
 
-    private static bool TryReadLine(ReadOnlySpan<byte> input, out int length, out ProxyAddresses addresses)
+    private static bool TryReadV1(ReadOnlySpan<byte> input, out int length, out ProxyAddresses addresses)
     {
         length = 0;
         addresses = default;
-        var end = input[..Math.Min(input.Length, LongestLine)].IndexOf("\r\n"u8);
+        var end = input[..Math.Min(input.Length, MaxV1Length)].IndexOf("\r\n"u8);
         if (end < 0)
-            return input.Length < LongestLine;
+            return input.Length < MaxV1Length;
         var words = Encoding.ASCII.GetString(input[..end]).Split(' ');
         length = end + 2;
         if (words is [_, "UNKNOWN", ..])
@@ -73,32 +73,32 @@ internal static class ProxyHeader
             return false;
         var family = words[1] == "TCP4" ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6;
         if (
-            EndPointOf(family, source, sourcePort) is not { } from
-            || EndPointOf(family, destination, destinationPort) is not { } to
+            ParseEndPoint(family, source, sourcePort) is not { } from
+            || ParseEndPoint(family, destination, destinationPort) is not { } to
         )
             return false;
         addresses = new ProxyAddresses(from, to);
         return true;
     }
 
-    private static IPEndPoint? EndPointOf(AddressFamily family, string address, string port) =>
+    private static IPEndPoint? ParseEndPoint(AddressFamily family, string address, string port) =>
         IPAddress.TryParse(address, out var ip)
         && ip.AddressFamily == family
         && ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? new IPEndPoint(ip, number)
             : null;
 
-    private static bool TryReadBinary(ReadOnlySpan<byte> input, out int length, out ProxyAddresses addresses)
+    private static bool TryReadV2(ReadOnlySpan<byte> input, out int length, out ProxyAddresses addresses)
     {
         length = 0;
         addresses = default;
-        var size = BinaryHead + BinaryPrimitives.ReadUInt16BigEndian(input[14..]);
+        var size = V2HeaderLength + BinaryPrimitives.ReadUInt16BigEndian(input[14..]);
         var (version, command) = (input[12] >> 4, input[12] & 0xF);
-        if (version != 2 || command > 1 || size > LongestBinary)
+        if (version != 2 || command > 1 || size > MaxV2Length)
             return false;
         if (input.Length < size)
             return true;
-        var body = input[BinaryHead..size];
+        var body = input[V2HeaderLength..size];
         var addressLength = (input[13] >> 4) switch
         {
             1 => 4,
@@ -109,43 +109,43 @@ internal static class ProxyHeader
         {
             if (body.Length < (2 * addressLength) + 4)
                 return false;
-            addresses = new ProxyAddresses(At(body, 0), At(body, 1));
+            addresses = new ProxyAddresses(ReadEndPoint(body, 0), ReadEndPoint(body, 1));
         }
 
         length = size;
         return true;
 
-        IPEndPoint At(ReadOnlySpan<byte> bytes, int index) =>
+        IPEndPoint ReadEndPoint(ReadOnlySpan<byte> bytes, int index) =>
             new(
                 new IPAddress(bytes.Slice(index * addressLength, addressLength)),
                 BinaryPrimitives.ReadUInt16BigEndian(bytes[((2 * addressLength) + (2 * index))..])
             );
     }
 
-    private static IPEndPoint Wide(IPEndPoint endPoint) => new(endPoint.Address.MapToIPv6(), endPoint.Port);
+    private static IPEndPoint MapToIPv6(IPEndPoint endPoint) => new(endPoint.Address.MapToIPv6(), endPoint.Port);
 
-    private static byte[] WriteLine(IPEndPoint? from, IPEndPoint? to)
+    private static byte[] WriteV1(IPEndPoint? from, IPEndPoint? to)
     {
         if (from is null || to is null)
             return Encoding.ASCII.GetBytes("PROXY UNKNOWN\r\n");
         var family = from.AddressFamily == AddressFamily.InterNetwork ? "TCP4" : "TCP6";
         return Encoding.ASCII.GetBytes(
-            $"PROXY {family} {Plain(from.Address)} {Plain(to.Address)} {from.Port} {to.Port}\r\n"
+            $"PROXY {family} {FormatAddress(from.Address)} {FormatAddress(to.Address)} {from.Port} {to.Port}\r\n"
         );
     }
 
     /// <summary>The address without the zone of a link-local one, which has no meaning on other hosts.</summary>
-    private static string Plain(IPAddress address) => new IPAddress(address.GetAddressBytes()).ToString();
+    private static string FormatAddress(IPAddress address) => new IPAddress(address.GetAddressBytes()).ToString();
 
-    private static byte[] WriteBinary(IPEndPoint? from, IPEndPoint? to)
+    private static byte[] WriteV2(IPEndPoint? from, IPEndPoint? to)
     {
         var addressLength =
             from is null ? 0
             : from.AddressFamily == AddressFamily.InterNetwork ? 4
             : 16;
         var bodyLength = from is null ? 0 : (2 * addressLength) + 4;
-        var header = new byte[BinaryHead + bodyLength];
-        Signature.CopyTo(header);
+        var header = new byte[V2HeaderLength + bodyLength];
+        V2Signature.CopyTo(header);
         header[12] = (byte)(from is null ? 0x20 : 0x21);
         header[13] = (byte)(
             addressLength switch
@@ -158,10 +158,10 @@ internal static class ProxyHeader
         BinaryPrimitives.WriteUInt16BigEndian(header.AsSpan(14), (ushort)bodyLength);
         if (from is null || to is null)
             return header;
-        from.Address.GetAddressBytes().CopyTo(header, BinaryHead);
-        to.Address.GetAddressBytes().CopyTo(header, BinaryHead + addressLength);
-        BinaryPrimitives.WriteUInt16BigEndian(header.AsSpan(BinaryHead + (2 * addressLength)), (ushort)from.Port);
-        BinaryPrimitives.WriteUInt16BigEndian(header.AsSpan(BinaryHead + (2 * addressLength) + 2), (ushort)to.Port);
+        from.Address.GetAddressBytes().CopyTo(header, V2HeaderLength);
+        to.Address.GetAddressBytes().CopyTo(header, V2HeaderLength + addressLength);
+        BinaryPrimitives.WriteUInt16BigEndian(header.AsSpan(V2HeaderLength + (2 * addressLength)), (ushort)from.Port);
+        BinaryPrimitives.WriteUInt16BigEndian(header.AsSpan(V2HeaderLength + (2 * addressLength) + 2), (ushort)to.Port);
         return header;
     }
 }

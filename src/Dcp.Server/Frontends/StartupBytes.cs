@@ -7,40 +7,41 @@ namespace Dcp.Server.Frontends;
 internal static class StartupBytes
 {
     /// <summary>The length of a request for encryption.</summary>
-    internal const int RequestLength = 8;
+    internal const int EncryptionRequestLength = 8;
 
-    private const int LongestPacket = 10_000;
+    private const int MaxPacketLength = 10_000;
 
     /// <summary>
     /// The bytes begin a login: a startup packet, a request for encryption, or TLS without one. A server that closes
-    /// the connection without an answer has not acted on it. A cancel request is different, because closing is its
+    /// the connection without a response has not acted on it. A cancel request is different, because closing is its
     /// answer.
     /// </summary>
-    internal static bool BeginLogin(ReadOnlySpan<byte> bytes) =>
-        IsStartup(bytes) || AskForEncryption(bytes) || IsClientHello(bytes);
+    internal static bool IsLoginStart(ReadOnlySpan<byte> bytes) =>
+        IsStartup(bytes) || IsEncryptionRequest(bytes) || IsClientHello(bytes);
 
-    /// <summary>The bytes are a request for encryption, which has an answer of one byte.</summary>
-    internal static bool AskForEncryption(ReadOnlySpan<byte> bytes) =>
-        CodeOf(bytes) is StartupCode.SslRequest or StartupCode.GssEncRequest;
+    /// <summary>The bytes are a request for encryption, which has a response of one byte.</summary>
+    internal static bool IsEncryptionRequest(ReadOnlySpan<byte> bytes) =>
+        ReadCode(bytes) is StartupCode.SslRequest or StartupCode.GssEncRequest;
 
     /// <summary>The bytes begin a startup packet of protocol 3, which can be answered with an error.</summary>
-    internal static bool IsStartup(ReadOnlySpan<byte> bytes) => CodeOf(bytes) >> 16 == 3;
+    internal static bool IsStartup(ReadOnlySpan<byte> bytes) => ReadCode(bytes) >> 16 == 3;
 
     /// <summary>There are too few bytes to decide, but they match so far.</summary>
-    internal static bool MayBegin(ReadOnlySpan<byte> bytes) => bytes.Length < RequestLength && bytes[0] == 0;
+    internal static bool MayBeStartup(ReadOnlySpan<byte> bytes) =>
+        bytes.Length < EncryptionRequestLength && bytes[0] == 0;
 
     /// <summary>
     /// The bytes are the first record of a TLS handshake (RFC 8446, 5.1 and 4), with which clients of PostgreSQL 17 and
     /// later may begin.
     /// </summary>
     private static bool IsClientHello(ReadOnlySpan<byte> bytes) =>
-        bytes.Length >= RequestLength && bytes[0] == 0x16 && bytes[1] == 3 && bytes[5] == 1;
+        bytes.Length >= EncryptionRequestLength && bytes[0] == 0x16 && bytes[1] == 3 && bytes[5] == 1;
 
-    private static int CodeOf(ReadOnlySpan<byte> bytes)
+    private static int ReadCode(ReadOnlySpan<byte> bytes)
     {
         if (
-            bytes.Length < RequestLength
-            || BinaryPrimitives.ReadInt32BigEndian(bytes) is not (>= 8 and <= LongestPacket)
+            bytes.Length < EncryptionRequestLength
+            || BinaryPrimitives.ReadInt32BigEndian(bytes) is not (>= 8 and <= MaxPacketLength)
         )
             return 0;
         return BinaryPrimitives.ReadInt32BigEndian(bytes[4..]);

@@ -15,10 +15,10 @@ internal static partial class Daemon
     /// <summary>Tells the second process its role.</summary>
     internal const string Variable = "DCP_DAEMON";
 
-    private const string Up = "up";
+    private const string ReadyMessage = "up";
     private const int ReadWrite = 2;
 
-    internal static bool IsOne => Environment.GetEnvironmentVariable(Variable) == "1";
+    internal static bool IsDaemon => Environment.GetEnvironmentVariable(Variable) == "1";
 
     /// <summary>Starts the program in the background. Returns its exit code, or 0 once it is ready.</summary>
     /// <param name="command">The command line for the second process.</param>
@@ -41,7 +41,7 @@ internal static partial class Daemon
         process.BeginErrorReadLine();
         while (await process.StandardOutput.ReadLineAsync() is { } line)
         {
-            if (line == Up)
+            if (line == ReadyMessage)
                 return 0;
         }
 
@@ -59,12 +59,12 @@ internal static partial class Daemon
         log.Flush();
         // The report comes last, so that none of the caller's pipes is still in use then.
         using FileStream first = new(new SafeFileHandle(Copy(1), ownsHandle: true), FileAccess.Write, bufferSize: 0);
-        var nowhere = Open("/dev/null", ReadWrite);
+        var devNull = Open("/dev/null", ReadWrite);
         for (var standard = 0; standard <= 2; standard++)
-            _ = Duplicate(nowhere, standard);
+            _ = Duplicate(devNull, standard);
         try
         {
-            first.Write(Encoding.ASCII.GetBytes($"{Up}\n"));
+            first.Write(Encoding.ASCII.GetBytes($"{ReadyMessage}\n"));
         }
         catch (IOException)
         {

@@ -16,15 +16,15 @@ internal static unsafe partial class IgnoredSignals
     private const nint Ignore = 1;
 
     /// <summary>Larger than <c>struct sigaction</c> in any C library. It begins with the handler.</summary>
-    private const int Room = 32;
+    private const int BufferLength = 32;
 
     /// <summary>
     /// Restores the default handling. Call this before any use of signals or the console, because .NET checks only
     /// once.
     /// </summary>
-    internal static void Heed()
+    internal static void Restore()
     {
-        var action = stackalloc nint[Room];
+        var action = stackalloc nint[BufferLength];
         foreach (var number in Numbers)
         {
             if (Action(number, null, action) == 0 && *action == Ignore)

@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
 using Dcp.Server.Config.Hba;
-using Dcp.Server.Metrics;
 using Dcp.Server.Session;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Hosting;
 
@@ -15,34 +15,34 @@ namespace Dcp.Server.Hosting;
 internal sealed class PeerService(SessionHost host, Transport transport)
 {
     /// <summary>Limit of connections at peer_port, where any program can connect.</summary>
-    private const int MostCalls = 1024;
+    private const int MaxCalls = 1024;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_shortestInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_requestLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_warningInterval = TimeSpan.FromMinutes(1);
 
     private readonly List<IPEndPoint> _unopened = [];
     private string _logged = "";
     private long _quietUntil = long.MinValue;
-    private int _calls;
+    private int _callCount;
 
     /// <summary>Looks up a name; null for the operating system's own lookup.</summary>
     internal Func<string, Task<IPAddress[]>>? Lookup { get; set; }
 
-    /// <param name="own">The addresses at which clients are accepted.</param>
-    internal void Start(IEnumerable<EndPoint> own)
+    /// <param name="localEndPoints">The addresses at which clients are accepted.</param>
+    internal void Start(IEnumerable<EndPoint> localEndPoints)
     {
         if (host.Settings.PeerDnsName.Length == 0)
             return;
-        IPAddress[] addresses = [.. own.OfType<IPEndPoint>().Select(endPoint => endPoint.Address)];
-        var hasAll = addresses.Contains(IPAddress.Any) || addresses.Contains(IPAddress.IPv6Any);
+        IPAddress[] addresses = [.. localEndPoints.OfType<IPEndPoint>().Select(endPoint => endPoint.Address)];
+        var hasWildcard = addresses.Contains(IPAddress.Any) || addresses.Contains(IPAddress.IPv6Any);
         var first = transport.Reactors[0];
-        PeerGroup group = new(host, new Resolver(first.Clock, () => s_shortestInterval, Lookup, host.Log), address =>
-            addresses.Contains(address) || (hasAll && OwnNetworks.OfThisHost.Has(address, wholeNetworks: false))
+        PeerGroup group = new(host, new Resolver(first.Clock, () => s_minInterval, Lookup, host.Log), address =>
+            addresses.Contains(address) || (hasWildcard && LocalNetworks.Shared.Contains(address, wholeNetworks: false))
         );
         host.PeerGroup = group;
-        host.CancelElsewhere = group.CancelAsync;
+        host.CancelOnOtherNodes = group.CancelAsync;
         _unopened.AddRange(addresses.Select(address => new IPEndPoint(address, host.Settings.PeerPort)));
         _unopened.RemoveAll(TryListen);
         first.Post(Poll);
@@ -55,7 +55,7 @@ internal sealed class PeerService(SessionHost host, Transport transport)
             {
                 await group.RefreshAsync();
                 _unopened.RemoveAll(TryListen);
-                Apply(group.Others);
+                Apply(group.OtherPeers);
             }
             finally
             {
@@ -72,40 +72,41 @@ internal sealed class PeerService(SessionHost host, Transport transport)
         _logged = text;
 
         // This process counts even while DNS does not list it.
-        host.Catalog.Hosts.Divide(others.Count + 1);
+        host.Registry.HostLimits.DivideAmongPeers(others.Count + 1);
     }
 
     private bool TryListen(IPEndPoint endPoint)
     {
-        var name = InheritedSockets.Name(endPoint);
+        var name = InheritedSockets.GetKey(endPoint);
         try
         {
             // Shared with a process that takes over. Until that has all clients, each passes requests to the other.
             transport.Listen(endPoint, ListenSettings.Default with { ReusePort = true }, Accept);
-            _ = host.Log.Problems.End(ProblemKind.Listen, name);
+            _ = host.Log.Problems.Resolve(ProblemKind.Listen, name);
             return true;
         }
         catch (SocketException exception)
         {
-            var text = $"peer_port: cannot listen on {endPoint}: {ListenAddresses.WhyNot(endPoint, exception)}";
+            var text =
+                $"peer_port: cannot listen on {endPoint}: {ListenAddresses.DescribeFailure(endPoint, exception)}";
             if (host.Log.Problems.Add(ProblemKind.Listen, name, text))
                 host.Log.Warn(text);
             return false;
         }
     }
 
-    private void Accept(Connection connection) => _ = host.Log.WatchAsync(AnswerAsync(connection), "peers");
+    private void Accept(Connection connection) => _ = host.Log.WatchAsync(HandleAsync(connection), "peers");
 
-    private async Task AnswerAsync(Connection connection)
+    private async Task HandleAsync(Connection connection)
     {
-        using PeerCall call = new(connection, s_requestLimit);
+        using PeerCall call = new(connection, s_requestTimeout);
         try
         {
             var from = (connection.RemoteEndPoint as IPEndPoint)?.Address;
-            if (Interlocked.Increment(ref _calls) > MostCalls || host.Settings.PeerKey is not { } key)
+            if (Interlocked.Increment(ref _callCount) > MaxCalls || host.Settings.PeerKey is not { } key)
                 return;
             if (
-                await call.AnswerAsync(key, (processId, secret) =>
+                await call.HandleRequestAsync(key, (processId, secret) =>
                     CancelRequest.RunForPeerAsync(host, processId, secret)
                 )
             )
@@ -120,7 +121,7 @@ internal sealed class PeerService(SessionHost host, Transport transport)
         }
         finally
         {
-            Interlocked.Decrement(ref _calls);
+            Interlocked.Decrement(ref _callCount);
         }
     }
 }

@@ -7,33 +7,33 @@ namespace Dcp.Server.Hosting;
 internal sealed class PidFile : IDisposable
 {
     private readonly string _path;
-    private int? _before;
+    private int? _previousPid;
 
-    private PidFile(string path, int? before)
+    private PidFile(string path, int? previousPid)
     {
         _path = path;
-        _before = before;
+        _previousPid = previousPid;
     }
 
     /// <summary>Writes the file; nothing for an empty path.</summary>
-    /// <param name="takenOver">The process that is being taken over, which may own the file.</param>
+    /// <param name="previousPid">The process that is being taken over, which may own the file.</param>
     /// <exception cref="IOException">The file cannot be written, or belongs to another running pooler.</exception>
-    internal static PidFile Write(string path, int? takenOver = null)
+    internal static PidFile Write(string path, int? previousPid = null)
     {
         if (path.Length > 0)
         {
-            if (Owner(path) is { } pid && pid != takenOver && IsAnotherPooler(pid))
+            if (ReadPid(path) is { } pid && pid != previousPid && IsAnotherPooler(pid))
                 throw new IOException($"{path}: process {pid} is still running");
             Write(path, Environment.ProcessId);
         }
 
-        return new PidFile(path, takenOver);
+        return new PidFile(path, previousPid);
     }
 
     /// <summary>Writes the file again, because the process that was taken over has removed it at its end.</summary>
-    internal void Renew()
+    internal void Rewrite()
     {
-        _before = null;
+        _previousPid = null;
         if (_path.Length > 0)
             Write(_path, Environment.ProcessId);
     }
@@ -44,16 +44,16 @@ internal sealed class PidFile : IDisposable
     /// </summary>
     public void Dispose()
     {
-        if (_path.Length == 0 || Owner(_path) != Environment.ProcessId)
+        if (_path.Length == 0 || ReadPid(_path) != Environment.ProcessId)
             return;
-        if (_before is { } pid && IsAlive(pid))
+        if (_previousPid is { } pid && IsAlive(pid))
             Write(_path, pid);
-        else if (!MakeRoom(_path))
+        else if (!TryDelete(_path))
             File.WriteAllText(_path, "");
     }
 
     /// <summary>The process named in the file; null if there is none.</summary>
-    internal static int? Owner(string path) =>
+    internal static int? ReadPid(string path) =>
         File.Exists(path) && int.TryParse(File.ReadAllText(path).Trim(), CultureInfo.InvariantCulture, out var pid)
             ? pid
             : null;
@@ -64,16 +64,16 @@ internal sealed class PidFile : IDisposable
     /// </summary>
     private static bool IsAnotherPooler(int pid) =>
         pid != Environment.ProcessId
-        && ProgramOf(pid) is { } program
-        && (program is "dcp" or "pgbouncer" || program == ProgramOf(Environment.ProcessId));
+        && GetProgramName(pid) is { } program
+        && (program is "dcp" or "pgbouncer" || program == GetProgramName(Environment.ProcessId));
 
-    private static bool IsAlive(int pid) => ProgramOf(pid) is not null;
+    private static bool IsAlive(int pid) => GetProgramName(pid) is not null;
 
     /// <summary>
     /// The name of a process's program, of which the kernel keeps 15 characters. Null if the process has ended. Ended
     /// processes stay in the list until their parent asks for the exit code, which in many containers never happens.
     /// </summary>
-    private static string? ProgramOf(int pid)
+    private static string? GetProgramName(int pid)
     {
         try
         {
@@ -92,7 +92,7 @@ internal sealed class PidFile : IDisposable
     /// Removes an old file, so that the new one cannot follow a link that another user has created. False if that is
     /// impossible, because it is a device, or a file in a directory without write permission.
     /// </summary>
-    private static bool MakeRoom(string path)
+    private static bool TryDelete(string path)
     {
         if (Path.GetFullPath(path).StartsWith("/dev/", StringComparison.Ordinal))
             return false;
@@ -111,7 +111,7 @@ internal sealed class PidFile : IDisposable
     {
         try
         {
-            var mode = MakeRoom(path) ? FileMode.CreateNew : FileMode.Create;
+            var mode = TryDelete(path) ? FileMode.CreateNew : FileMode.Create;
             using FileStream file = new(path, mode, FileAccess.Write, FileShare.Read);
             file.Write(Encoding.ASCII.GetBytes($"{pid}\n"));
         }

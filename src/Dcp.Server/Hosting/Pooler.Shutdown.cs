@@ -9,11 +9,11 @@ namespace Dcp.Server.Hosting;
 internal sealed partial class Pooler
 {
     private static readonly TimeSpan s_drainInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_farewellInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_disconnectTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_disconnectPollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private ShutdownMode? _ending;
+    private ShutdownMode? _shutdownMode;
 
     /// <summary>Completes at the end of a shutdown.</summary>
     internal Task Ended => _ended.Task;
@@ -21,38 +21,38 @@ internal sealed partial class Pooler
     /// <summary>Begins a shutdown. A second or immediate request ends the process at once.</summary>
     public void Shutdown(ShutdownMode mode)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (_ending is not null)
+            if (_shutdownMode is not null)
                 mode = ShutdownMode.Immediate;
-            _ending = mode;
+            _shutdownMode = mode;
         }
 
         var inUse = Host.Pools.All.Sum(pool => pool.Snapshot().InUse);
-        Log.Note($"shutting down: {ShutdownText.Of(mode, Host.Clients + Frontends.Clients, inUse)}");
+        Log.Note($"shutting down: {ShutdownText.Format(mode, Host.ClientCount + Frontends.ClientCount, inUse)}");
         Host.Resume();
-        ServiceManager.Stopping();
+        ServiceManager.NotifyStopping();
         var notice = mode == ShutdownMode.Immediate ? TimeSpan.Zero : Host.Settings.ShutdownNotice;
         // Set now and not when the listeners are closed, because the caller may check at once whether the end has
         // begun.
-        Host.IsEnding = notice == TimeSpan.Zero;
+        Host.IsShuttingDown = notice == TimeSpan.Zero;
         var first = _transport.Reactors[0];
-        if (Host.IsEnding)
+        if (Host.IsShuttingDown)
             first.Post(() => _ = EndAsync(mode));
         else
-            first.Post(() => first.Schedule(notice, () => EndUnlessHurried(mode)));
+            first.Post(() => first.Schedule(notice, () => EndAfterNotice(mode)));
     }
 
     /// <summary>Begins the end after the notice, unless a second request has already done so.</summary>
-    private void EndUnlessHurried(ShutdownMode mode)
+    private void EndAfterNotice(ShutdownMode mode)
     {
-        if (_ending != mode)
+        if (_shutdownMode != mode)
             return;
-        Host.IsEnding = true;
+        Host.IsShuttingDown = true;
         _ = EndAsync(mode);
     }
 
-    public bool IsShuttingDown => _ending is not null;
+    public bool IsShuttingDown => _shutdownMode is not null;
 
     private async Task EndAsync(ShutdownMode mode)
     {
@@ -61,11 +61,11 @@ internal sealed partial class Pooler
             mode == ShutdownMode.Immediate || listener.LocalEndPoint is not UnixDomainSocketEndPoint
         );
         if (mode == ShutdownMode.WaitForServers)
-            Host.RefuseServers(StopRequest.ServerShutdown);
+            Host.StopAssigningServers(StopRequest.ServerShutdown);
         if (mode == ShutdownMode.Immediate)
         {
             Host.Stop(StopRequest.ServerShutdown, _ => true);
-            Frontends.CutAll();
+            Frontends.TerminateAll();
         }
 
         var first = _transport.Reactors[0];
@@ -76,31 +76,31 @@ internal sealed partial class Pooler
     /// Waits for the last client to disconnect, or for the last server to be free, then disconnects the clients, but
     /// not the console. An immediate end only gives clients a short time to receive their error. On the first reactor.
     /// </summary>
-    private void Drain(ShutdownMode mode, long began)
+    private void Drain(ShutdownMode mode, long startedAt)
     {
         var first = _transport.Reactors[0];
         if (mode == ShutdownMode.WaitForServers && Host.Pools.All.All(pool => pool.Snapshot().InUse == 0))
         {
             mode = ShutdownMode.Immediate;
-            began = first.Now;
+            startedAt = first.Now;
             Host.Stop(StopRequest.ServerShutdown, _ => true);
-            Frontends.CutAll();
+            Frontends.TerminateAll();
         }
 
         var immediate = mode == ShutdownMode.Immediate;
         if (
-            Host.Clients + (mode == ShutdownMode.WaitForClients ? Frontends.Clients : 0)
-                <= (immediate ? 0 : _console.Clients)
-            || (immediate && first.Elapsed(began, first.Now) >= s_farewell)
+            Host.ClientCount + (mode == ShutdownMode.WaitForClients ? Frontends.ClientCount : 0)
+                <= (immediate ? 0 : _console.ClientCount)
+            || (immediate && first.Elapsed(startedAt, first.Now) >= s_disconnectTimeout)
         )
             _ended.TrySetResult();
         else if (!_ended.Task.IsCompleted)
-            first.Schedule(immediate ? s_farewellInterval : s_drainInterval, () => Drain(mode, began));
+            first.Schedule(immediate ? s_disconnectPollInterval : s_drainInterval, () => Drain(mode, startedAt));
     }
 
-    private async Task UnbindAsync(Func<Listener, bool>? which = null)
+    private async Task UnbindAsync(Func<Listener, bool>? filter = null)
     {
-        await (SharesSockets ? _ownListeners.LeaveAsync() : _ownListeners.UnbindAsync());
-        await _listeners.CloseAsync(which ?? (_ => true), leave: SharesSockets);
+        await (SharesSockets ? _extraListeners.DetachAsync() : _extraListeners.UnbindAsync());
+        await _listeners.CloseAsync(filter ?? (_ => true), keepSockets: SharesSockets);
     }
 }

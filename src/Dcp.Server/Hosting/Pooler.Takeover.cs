@@ -6,8 +6,8 @@ namespace Dcp.Server.Hosting;
 /// <content>The takeover of another process, or by another process.</content>
 internal sealed partial class Pooler
 {
-    private Departure? _departure;
-    private bool _isDeparting;
+    private TakeoverSender? _takeoverSender;
+    private bool _isHandingOver;
 
     /// <summary>
     /// The process to be taken over still listens on the same sockets. It accepts the clients until
@@ -18,56 +18,57 @@ internal sealed partial class Pooler
     /// <summary>Begins to accept clients, because the other process has stopped. Any thread.</summary>
     internal void BeginAccepting()
     {
-        foreach (var listener in _listeners.All.Concat(_ownListeners.All))
-            listener.Begin();
+        foreach (var listener in _listeners.All.Concat(_extraListeners.All))
+            listener.Start();
     }
 
     /// <inheritdoc/>
-    public bool BeginDeparture() => Interlocked.Exchange(ref _isDeparting, true) is false;
+    public bool TryBeginHandover() => Interlocked.Exchange(ref _isHandingOver, true) is false;
 
     /// <inheritdoc/>
-    public void Depart(int channel)
+    public void HandOver(int channel)
     {
         if (channel >= 0)
-            _ = Log.WatchAsync(DepartAsync(channel), "takeover");
+            _ = Log.WatchAsync(HandOverAsync(channel), "takeover");
         else
-            _isDeparting = false;
+            _isHandingOver = false;
     }
 
-    private async Task DepartAsync(int channel)
+    private async Task HandOverAsync(int channel)
     {
         // The new process needs these addresses to start completely.
-        await Page.StopAsync();
+        await Web.StopAsync();
         _otlp.Configure(null);
-        Departure departure = new(
+        TakeoverSender sender = new(
             Host,
             channel,
-            begin: left => _transport.Reactors[0].Post(() => _ = Log.WatchAsync(LeaveAsync(left), "takeover")),
-            abandoned: () => _transport.Reactors[0].Post(() => _ = Log.WatchAsync(StayAsync(), "takeover"))
+            onBegin: left =>
+                _transport.Reactors[0].Post(() => _ = Log.WatchAsync(StopAcceptingAsync(left), "takeover")),
+            onAborted: () => _transport.Reactors[0].Post(() => _ = Log.WatchAsync(AbortHandoverAsync(), "takeover"))
         );
-        _departure = departure;
+        _takeoverSender = sender;
         List<(string, int)> listeners = [];
-        foreach (var listener in _listeners.All.Concat(_ownListeners.All))
+        foreach (var listener in _listeners.All.Concat(_extraListeners.All))
         {
             if (listener.Descriptor is { } descriptor)
-                listeners.Add((InheritedSockets.Name(listener.LocalEndPoint), descriptor));
+                listeners.Add((InheritedSockets.GetKey(listener.LocalEndPoint), descriptor));
         }
 
-        departure.Start(listeners, ActivatedSockets.Names);
+        sender.Start(listeners, ActivatedSockets.Names);
     }
 
     /// <summary>
     /// Continues as before, because the process that wanted to take over has ended. Another may try later.
     /// </summary>
-    private async Task StayAsync()
+    private async Task AbortHandoverAsync()
     {
-        if (Interlocked.Exchange(ref _departure, null) is { } departure)
+        if (Interlocked.Exchange(ref _takeoverSender, null) is { } sender)
         {
-            await departure.FinishAsync();
-            departure.Dispose();
+            await sender.FinishAsync();
+            sender.Dispose();
         }
 
-        _isDeparting = false;
+        _isHandingOver = false;
         try
         {
             await StartWebAsync();
@@ -81,12 +82,12 @@ internal sealed partial class Pooler
     /// <summary>
     /// Lets another process accept all new clients. This one ends when its last client has disconnected or moved.
     /// </summary>
-    private async Task LeaveAsync(Action left)
+    private async Task StopAcceptingAsync(Action left)
     {
-        lock (_gate)
-            _ending = ShutdownMode.WaitForClients;
-        await _ownListeners.LeaveAsync();
-        await _listeners.CloseAsync(_ => true, leave: true);
+        lock (_lock)
+            _shutdownMode = ShutdownMode.WaitForClients;
+        await _extraListeners.DetachAsync();
+        await _listeners.CloseAsync(_ => true, keepSockets: true);
 
         // The last accepted clients have reached their reactors by then, and are counted.
         await Host.CollectAsync(_ => true);

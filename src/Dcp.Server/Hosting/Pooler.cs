@@ -4,13 +4,13 @@ using Dcp.Net;
 using Dcp.Server.Admin;
 using Dcp.Server.Cluster;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
-using Dcp.Server.Diagnosis;
+using Dcp.Server.Config.Schema;
+using Dcp.Server.Diagnostics;
 using Dcp.Server.Frontends;
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Server.Web.Otlp;
 using Microsoft.Extensions.Logging;
 
@@ -21,33 +21,33 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 {
-    private static readonly TimeSpan s_careInterval = TimeSpan.FromMilliseconds(333);
+    private static readonly TimeSpan s_heartbeatInterval = TimeSpan.FromMilliseconds(333);
 
     private readonly Transport _transport;
 
     /// <summary>The source that RELOAD reads: the first one, until SET conffile names a file. Null: none.</summary>
     private ConfigSource? _source;
     private readonly ClientListeners _listeners;
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
 
     /// <summary>Null if the process has memory of others too.</summary>
-    private MemoryCare? _memory;
-    private readonly ChangedFiles _files;
+    private MemoryTrimmer? _memoryTrimmer;
+    private readonly ConfigFileWatcher _fileWatcher;
     private readonly AdminConsole _console;
-    private readonly OwnListeners _ownListeners;
+    private readonly ExtraListeners _extraListeners;
     private readonly ClusterService? _cluster;
     private readonly OtlpExporter _otlp;
-    private readonly (string What, Action Look)[] _cares;
+    private readonly (string Name, Action Run)[] _heartbeats;
 
     /// <summary>Creates a pooler with the transport from its settings.</summary>
-    /// <param name="off">Asks for the names of nodes that are certainly powered off, while one has no contact; null if
-    /// that is not possible.</param>
+    /// <param name="findFencedNodes">Asks for the names of nodes that are certainly powered off, while one has no
+    /// contact; null if that is not possible.</param>
     /// <param name="manager">The service that knows which node has which address, for the web page.</param>
     internal static Pooler Create(
         DcpConfig config,
         LineLoggerProvider logger,
         ConfigSource source,
-        Func<CancellationToken, Task<IReadOnlyCollection<string>>>? off = null,
+        Func<CancellationToken, Task<IReadOnlyCollection<string>>>? findFencedNodes = null,
         IClusterManager? manager = null
     ) =>
         new(
@@ -61,19 +61,19 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                         TransportChoice.Sockets => TransportKind.Sockets,
                         _ => TransportKind.Auto,
                     },
-                    Reactors = config.Pooler.Reactors is > 0 and var wanted ? wanted : DefaultReactors,
+                    Reactors = config.Pooler.Reactors is > 0 and var desired ? desired : DefaultReactors,
                     Log = text => logger.LogInformation("{Text}", text),
                 }
             ),
             logger,
             source.Name,
             hasCluster: true,
-            off
+            findFencedNodes
         )
         {
             Manager = manager,
             _source = source,
-            _memory = new MemoryCare(),
+            _memoryTrimmer = new MemoryTrimmer(),
         };
 
     /// <summary>
@@ -91,48 +91,48 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         ILogger logger,
         string? file = null,
         bool hasCluster = false,
-        Func<CancellationToken, Task<IReadOnlyCollection<string>>>? off = null
+        Func<CancellationToken, Task<IReadOnlyCollection<string>>>? findFencedNodes = null
     )
     {
         _transport = transport;
         _source = file is null ? null : new ConfigSource(file);
-        Catalog catalog = new(config) { Registered = name => Log!.AutoDatabase(name) };
+        DatabaseRegistry registry = new(config) { OnRegistered = name => Log!.AutoDatabase(name) };
         Log = new PoolerLog(logger, () =>
             new LogSwitches(
-                catalog.Settings.LogConnections,
-                catalog.Settings.LogDisconnections,
-                catalog.Settings.LogPoolerErrors
+                registry.Settings.LogConnections,
+                registry.Settings.LogDisconnections,
+                registry.Settings.LogPoolerErrors
             )
         );
         foreach (var reactor in transport.Reactors)
-            reactor.Failed = ConnectionFailed;
-        Resolver resolver = new(transport.Reactors[0].Clock, () => catalog.Settings.DnsMaxTtl, log: Log);
-        PoolSet pools = new(transport.Reactors, Log, resolver, catalog);
+            reactor.ExceptionHandler = OnConnectionFailed;
+        Resolver resolver = new(transport.Reactors[0].Clock, () => registry.Settings.DnsMaxTtl, log: Log);
+        PoolSet pools = new(transport.Reactors, Log, resolver, registry);
         Frontends = new FrontendSet(transport.Reactors, resolver, Log);
         _console = new AdminConsole(this);
-        _files = new ChangedFiles(this);
+        _fileWatcher = new ConfigFileWatcher(this);
         _otlp = new OtlpExporter(this, transport.Reactors[0].Clock);
-        Host = new SessionHost(catalog, pools, Log, _console, transport.Reactors);
-        _listeners = new ClientListeners(transport, Log, () => catalog.Settings, Host.Accept);
-        _ownListeners = new OwnListeners(transport, Frontends, Host);
+        Host = new SessionHost(registry, pools, Log, _console, transport.Reactors);
+        _listeners = new ClientListeners(transport, Log, () => registry.Settings, Host.Accept);
+        _extraListeners = new ExtraListeners(transport, Frontends, Host);
         Peers = new PeerService(Host, transport);
-        Page = new PageCare(this, transport.Reactors[0].Clock);
-        HostLosses care = new(_listeners, _ownListeners, Page.MendAsync, Log);
+        Web = new WebServerManager(this, transport.Reactors[0].Clock);
+        ListenerRepair care = new(_listeners, _extraListeners, Web.RepairAsync, Log);
         if (hasCluster && config.ClusterSize > 0)
-            _cluster = new ClusterService(this, off);
-        WantedDatabases wanted = new(pools);
-        Diagnoses = new Diagnoses(Host);
-        _cares =
+            _cluster = new ClusterService(this, findFencedNodes);
+        DropDatabaseWatcher desired = new(pools);
+        Diagnostics = new PoolDiagnostics(Host);
+        _heartbeats =
         [
-            ("statistics", _console.Care),
-            ("pools", pools.Care),
-            ("pinned clients", new PinnedOverflow(Host).Care),
-            ("diagnoses", Diagnoses.Care),
-            ("databases to be dropped", wanted.Care),
-            ("frontends", Frontends.Care),
-            ("memory", LookAfterMemory),
-            ("addresses and open files", () => care.Look(transport.Reactors[0])),
-            ("changed files", () => _files.Care(transport.Reactors[0])),
+            ("statistics", _console.OnHeartbeat),
+            ("pools", pools.OnHeartbeat),
+            ("pinned clients", new PinnedOverflow(Host).OnHeartbeat),
+            ("diagnoses", Diagnostics.OnHeartbeat),
+            ("databases to be dropped", desired.OnHeartbeat),
+            ("frontends", Frontends.OnHeartbeat),
+            ("memory", TrimMemory),
+            ("addresses and open files", () => care.OnHeartbeat(transport.Reactors[0])),
+            ("changed files", () => _fileWatcher.OnHeartbeat(transport.Reactors[0])),
         ];
     }
 
@@ -140,13 +140,13 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     public FrontendSet Frontends { get; }
 
-    public Diagnoses Diagnoses { get; }
+    public PoolDiagnostics Diagnostics { get; }
 
     public string Version => Product.Version;
 
-    public bool HasPeerColumns =>
+    public bool UsesPgBouncerColumns =>
         Host.Settings.ConsoleColumns is var columns && columns == ConsoleColumns.Auto
-            ? OwnName.IsPgBouncer
+            ? ProgramName.IsPgBouncer
             : columns == ConsoleColumns.PgBouncer;
 
     public string TransportName => _transport.Name;
@@ -155,11 +155,11 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     internal PoolerLog Log { get; }
 
-    internal PageCare Page { get; }
+    internal WebServerManager Web { get; }
 
     internal PeerService Peers { get; }
 
-    private void LookAfterMemory() => _memory?.Look();
+    private void TrimMemory() => _memoryTrimmer?.OnHeartbeat();
 
     /// <summary>The addresses where clients are accepted; empty before <see cref="StartAsync"/>.</summary>
     internal IEnumerable<EndPoint> EndPoints => _listeners.All.Select(listener => listener.LocalEndPoint);
@@ -170,7 +170,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         select (listener.LocalEndPoint, listener.Descriptor.GetValueOrDefault());
 
     /// <inheritdoc/>
-    public bool ListensOn(BindAddress address) => _ownListeners.IsOpen(address);
+    public bool ListensOn(BindAddress address) => _extraListeners.IsOpen(address);
 
     /// <summary>
     /// Opens the listeners. An address that is not available causes a warning, and the others are used.
@@ -186,11 +186,11 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             throw new IOException(string.Join('\n', problems));
         try
         {
-            LostAddresses lost = new(settings.Strict, SharesSockets, Log.Warn) { Problems = Log.Problems };
-            await _listeners.StartAsync(SharesSockets, lost);
-            await _ownListeners.StartAsync(Host.Catalog.Config, SharesSockets, lost);
-            if (!_listeners.All.Concat(_ownListeners.All).Any())
-                lost.ThrowIfAny();
+            ListenFailures failures = new(settings.Strict, SharesSockets, Log.Warn) { Problems = Log.Problems };
+            await _listeners.StartAsync(SharesSockets, failures);
+            await _extraListeners.StartAsync(Host.Registry.Config, SharesSockets, failures);
+            if (!_listeners.All.Concat(_extraListeners.All).Any())
+                failures.ThrowIfAny();
             if (SharesSockets)
                 InheritedSockets.CloseUnused();
         }
@@ -200,10 +200,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             throw;
         }
 
-        _files.Begin();
+        _fileWatcher.Initialize();
         Peers.Start(EndPoints);
         var first = _transport.Reactors[0];
-        first.Post(Care);
+        first.Post(OnHeartbeat);
         Host.Pools.ConfigureTargets();
         OpenForcedPools();
         _cluster?.Start();
@@ -220,8 +220,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// <exception cref="IOException">The page is required, with <c>strict</c> or in a takeover, but fails.</exception>
     internal Task StartWebAsync()
     {
-        _otlp.Configure(Host.Catalog.Config.Metrics);
-        return Page.StartAsync(isRequired: Host.Settings.Strict || SharesSockets);
+        _otlp.Configure(Host.Registry.Config.Metrics);
+        return Web.StartAsync(isRequired: Host.Settings.Strict || SharesSockets);
     }
 
     /// <summary>
@@ -231,54 +231,54 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         if (_source is not { Name: var file } source)
             return null;
-        lock (_gate)
+        lock (_lock)
         {
-            var (config, problems) = ConfigLoader.Load(source, Host.Catalog.Config);
+            var (config, problems) = ConfigLoader.Load(source, Host.Registry.Config);
             Report(problems);
             if (config is null)
-                return RefusedConfig.Report(Log, file, problems);
-            var nodes = Host.Catalog.Config.ClusterNodes;
-            var hasOthers = !config.ClusterNodes.SequenceEqual(nodes);
-            if (hasOthers && (_cluster is null || config.ClusterSize == 0))
+                return ReloadFailure.Report(Log, file, problems);
+            var nodes = Host.Registry.Config.ClusterNodes;
+            var hasNodeChanges = !config.ClusterNodes.SequenceEqual(nodes);
+            if (hasNodeChanges && (_cluster is null || config.ClusterSize == 0))
             {
                 Log.Warn("[cluster] was added or removed, which requires a restart");
-                hasOthers = false;
+                hasNodeChanges = false;
                 config = config with { ClusterNodes = nodes };
             }
 
-            foreach (var setting in SettingsTable.Held(Host.Settings, config.Pooler))
+            foreach (var setting in SettingsTable.FindPendingRestart(Host.Settings, config.Pooler))
                 Log.Warn($"{setting.Name} has changed, which requires a restart");
-            var unusable = Apply(ConfigLoader.Reloaded(Host.Catalog.Config, config));
-            foreach (var text in unusable)
+            var tlsErrors = Apply(ConfigLoader.MergeReloaded(Host.Registry.Config, config));
+            foreach (var text in tlsErrors)
                 Log.Error(text);
-            if (unusable.Count > 0)
-                return RefusedConfig.Report(
+            if (tlsErrors.Count > 0)
+                return ReloadFailure.Report(
                     Log,
                     file,
-                    [.. unusable.Select(text => new ConfigProblem(ProblemSeverity.Error, file, 0, text))]
+                    [.. tlsErrors.Select(text => new ConfigProblem(ProblemSeverity.Error, file, 0, text))]
                 );
-            if (hasOthers)
+            if (hasNodeChanges)
                 _cluster?.Configure(config.ClusterNodes);
-            _ = Log.WatchAsync(_ownListeners.ConfigureAsync(config), "listeners");
-            _ = Log.WatchAsync(Page.ConfigureAsync(), "web");
-            if (!_isDeparting)
+            _ = Log.WatchAsync(_extraListeners.ConfigureAsync(config), "listeners");
+            _ = Log.WatchAsync(Web.ConfigureAsync(), "web");
+            if (!_isHandingOver)
                 _otlp.Configure(config.Metrics);
-            _ = Log.Problems.End(ProblemKind.Config, file);
+            _ = Log.Problems.Resolve(ProblemKind.Config, file);
             Log.Note("configuration reloaded");
             return null;
         }
     }
 
     /// <inheritdoc/>
-    public SettingChange Set(string name, string value)
+    public SetResult Set(string name, string value)
     {
-        lock (_gate)
+        lock (_lock)
         {
             var change = SettingsTable.Set(Host.Settings, name, value);
             if (change.Outcome != SettingOutcome.Changed)
                 return change;
             ProblemList problems = new();
-            var config = ConfigLoader.With(Host.Catalog.Config, change.Settings, problems);
+            var config = ConfigLoader.WithSettings(Host.Registry.Config, change.Settings, problems);
             Report(problems.ToList());
 
             // A key and its certificate are replaced one after the other. Until they match, the old ones stay in use.
@@ -309,15 +309,15 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Page.StopAsync();
+        await Web.StopAsync();
         await _otlp.DisposeAsync();
-        if (_departure is not null)
-            await _departure.FinishAsync();
+        if (_takeoverSender is not null)
+            await _takeoverSender.FinishAsync();
         await UnbindAsync();
         await _transport.DisposeAsync();
         if (_cluster is not null)
             await _cluster.DisposeAsync();
-        _departure?.Dispose();
+        _takeoverSender?.Dispose();
     }
 
     internal static ListenSettings ListenOptions(PoolerSettings settings) =>
@@ -326,9 +326,9 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             Backlog = settings.ListenBacklog,
             ReusePort = settings.SoReusePort,
             DeferAccept = settings.TcpDeferAccept,
-            UnixGroup = settings.UnixSocketGroup.Length > 0 ? SystemAccount.GroupId(settings.UnixSocketGroup) : null,
+            UnixGroup = settings.UnixSocketGroup.Length > 0 ? SystemAccount.GetGroupId(settings.UnixSocketGroup) : null,
             UnixMode = (UnixFileMode)settings.UnixSocketMode,
-            Sockets = SocketOptions.Of(settings),
+            Sockets = SocketOptions.From(settings),
         };
 
     /// <summary>
@@ -345,11 +345,11 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private void Activate(DcpConfig config)
     {
         Log.Configure(Host.Settings, config.Pooler);
-        if (Host.Catalog.Apply(config, Host.Pools) is { Count: > 0 } removed)
+        if (Host.Registry.Apply(config, Host.Pools) is { Count: > 0 } removed)
             Host.Stop(StopRequest.DatabaseRemoved, session =>
                 session.Pool is { } pool && removed.Contains(pool.Database)
             );
-        Host.ChangeLimits();
+        Host.ReconfigureSessions();
         Host.Pools.ConfigureTargets();
         OpenForcedPools();
     }
@@ -363,15 +363,15 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         if (clients is null || servers is null)
             return [.. problems.Select(text => $"TLS setup failed: {text}")];
         Host.Tls = clients;
-        var changed = Host.Catalog.ServerTls.Settings != servers.Settings;
-        Host.Catalog.ServerTls = servers;
-        if (!changed && servers.Users is null)
+        var changed = Host.Registry.ServerTls.SettingsKey != servers.SettingsKey;
+        Host.Registry.ServerTls = servers;
+        if (!changed && servers.UserCertificates is null)
             return [];
         foreach (var pool in Host.Pools.All)
         {
             if (changed)
                 pool.Reconnect();
-            pool.ForgetFailure();
+            pool.ClearLoginFailure();
         }
 
         return [];
@@ -382,36 +382,39 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// </summary>
     private void OpenForcedPools()
     {
-        foreach (var database in Host.Catalog.Databases)
+        foreach (var database in Host.Registry.Databases)
         {
             if (database.Config.User is not { } user)
                 continue;
-            var account = Host.Catalog.Account(user);
-            if (Host.Catalog.SettingsOf(database, account).KeptServers > 0)
-                Host.Pools.Get(database, account).Grow();
+            var account = Host.Registry.GetAccount(user);
+            if (Host.Registry.GetSettings(database, account).MinServers > 0)
+                Host.Pools.GetOrCreate(database, account).Grow();
         }
     }
 
-    private void ConnectionFailed(Connection connection, Exception exception) =>
-        Log.InternalError(exception, Addresses.Text(connection.RemoteEndPoint, null, Host.Settings.ListenPort));
+    private void OnConnectionFailed(Connection connection, Exception exception) =>
+        Log.InternalError(
+            exception,
+            AddressFormatter.Format(connection.RemoteEndPoint, null, Host.Settings.ListenPort)
+        );
 
     /// <summary>
     /// Does all regular work. An error in one part is logged, and affects neither the other parts nor the process.
     /// </summary>
-    private void Care()
+    private void OnHeartbeat()
     {
-        foreach (var (what, look) in _cares)
+        foreach (var (name, run) in _heartbeats)
         {
             try
             {
-                look();
+                run();
             }
             catch (Exception exception)
             {
-                Log.Error($"maintenance of {what} failed: {exception}");
+                Log.Error($"maintenance of {name} failed: {exception}");
             }
         }
 
-        _transport.Reactors[0].Schedule(s_careInterval, Care);
+        _transport.Reactors[0].Schedule(s_heartbeatInterval, OnHeartbeat);
     }
 }

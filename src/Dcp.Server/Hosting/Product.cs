@@ -16,7 +16,7 @@ public static class Product
                 .InformationalVersion
         );
 
-    /// <param name="built">The version, perhaps followed by a plus sign and the commit.</param>
-    internal static string Describe(string built) =>
-        built.Split('+') is [var version, var commit] ? $"dcp {version} ({commit})" : $"dcp {built}";
+    /// <param name="buildVersion">The version, perhaps followed by a plus sign and the commit.</param>
+    internal static string Describe(string buildVersion) =>
+        buildVersion.Split('+') is [var version, var commit] ? $"dcp {version} ({commit})" : $"dcp {buildVersion}";
 }

@@ -8,22 +8,22 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal static class ServiceManager
 {
-    internal static void Ready() => Tell("READY=1");
+    internal static void NotifyReady() => Notify("READY=1");
 
     /// <summary>
-    /// Like <see cref="Ready"/>, for a process that has taken over from the one that the service manager knows.
+    /// Like <see cref="NotifyReady"/>, for a process that has taken over from the one that the service manager knows.
     /// </summary>
-    internal static void ReadyInstead() => Tell($"READY=1\nMAINPID={Environment.ProcessId}");
+    internal static void NotifyReadyAfterTakeover() => Notify($"READY=1\nMAINPID={Environment.ProcessId}");
 
-    internal static void Stopping() => Tell("STOPPING=1");
+    internal static void NotifyStopping() => Notify("STOPPING=1");
 
-    /// <summary>Reports a reload. <see cref="Ready"/> follows at its end.</summary>
-    internal static void Reloading(TimeProvider clock) =>
-        Tell(
+    /// <summary>Reports a reload. <see cref="NotifyReady"/> follows at its end.</summary>
+    internal static void NotifyReloading(TimeProvider clock) =>
+        Notify(
             $"RELOADING=1\nMONOTONIC_USEC={(long)((Int128)clock.GetTimestamp() * 1_000_000 / clock.TimestampFrequency)}"
         );
 
-    private static void Tell(string state)
+    private static void Notify(string state)
     {
         if (Environment.GetEnvironmentVariable("NOTIFY_SOCKET") is not { Length: > 0 } path)
             return;

@@ -1,5 +1,5 @@
 using Dcp.Server.Admin;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Hosting;
 
@@ -7,12 +7,13 @@ namespace Dcp.Server.Hosting;
 internal static class ShutdownText
 {
     /// <param name="servers">Those in use.</param>
-    internal static string Of(ShutdownMode mode, int clients, int servers) =>
+    internal static string Format(ShutdownMode mode, int clients, int servers) =>
         mode switch
         {
-            ShutdownMode.WaitForClients when clients > 0 => $"waiting for {Plural.Of(clients, "client")} to disconnect",
-            ShutdownMode.WaitForServers when servers > 0 => $"waiting for {Plural.Of(servers, "server")} in use",
-            _ when clients > 0 => $"disconnecting {Plural.Of(clients, "client")}",
+            ShutdownMode.WaitForClients when clients > 0 =>
+                $"waiting for {Plural.Format(clients, "client")} to disconnect",
+            ShutdownMode.WaitForServers when servers > 0 => $"waiting for {Plural.Format(servers, "server")} in use",
+            _ when clients > 0 => $"disconnecting {Plural.Format(clients, "client")}",
             _ => "no clients are connected",
         };
 }

@@ -15,34 +15,34 @@ internal sealed class Signals : IDisposable
     private const PosixSignal Usr2 = (PosixSignal)12;
 
     private readonly List<PosixSignalRegistration> _registrations = [];
-    private readonly TaskCompletionSource<bool> _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Pooler _pooler;
 
     internal Signals(Pooler pooler)
     {
         _pooler = pooler;
-        On(PosixSignal.SIGHUP, () =>
+        Register(PosixSignal.SIGHUP, () =>
         {
             pooler.Log.Note("got SIGHUP, re-reading config");
-            ServiceManager.Reloading(TimeProvider.System);
+            ServiceManager.NotifyReloading(TimeProvider.System);
             pooler.Log.Reopen();
             pooler.Reload();
-            ServiceManager.Ready();
+            ServiceManager.NotifyReady();
         });
-        On(PosixSignal.SIGTERM, () =>
+        Register(PosixSignal.SIGTERM, () =>
             End("SIGTERM", "waiting for all clients disconnect", ShutdownMode.WaitForClients)
         );
-        On(PosixSignal.SIGINT, () =>
+        Register(PosixSignal.SIGINT, () =>
             End("SIGINT", "waiting for all servers connections to be released", ShutdownMode.WaitForServers)
         );
-        On(PosixSignal.SIGQUIT, () =>
+        Register(PosixSignal.SIGQUIT, () =>
         {
             pooler.Log.Note("got SIGQUIT, fast exit");
             pooler.Shutdown(ShutdownMode.Immediate);
         });
-        On(Usr1, () =>
+        Register(Usr1, () =>
         {
-            if (pooler.Host.Pools.AllPaused || pooler.Host.IsSuspended)
+            if (pooler.Host.Pools.IsAllPaused || pooler.Host.IsSuspended)
                 pooler.Log.Note("got SIGUSR1, but already paused/suspended");
             else
             {
@@ -50,7 +50,7 @@ internal sealed class Signals : IDisposable
                 pooler.Host.Pools.PauseAll();
             }
         });
-        On(Usr2, () =>
+        Register(Usr2, () =>
         {
             if (pooler.IsShuttingDown)
                 pooler.Log.Note("got SIGUSR2 while shutting down, ignoring");
@@ -59,7 +59,7 @@ internal sealed class Signals : IDisposable
                 pooler.Log.Note("got SIGUSR2, continuing from SUSPEND");
                 pooler.Host.Resume();
             }
-            else if (pooler.Host.Pools.AllPaused)
+            else if (pooler.Host.Pools.IsAllPaused)
             {
                 pooler.Log.Note("got SIGUSR2, continuing from PAUSE");
                 pooler.Host.Pools.ResumeAll();
@@ -70,37 +70,37 @@ internal sealed class Signals : IDisposable
             }
         });
 
-        void End(string signal, string what, ShutdownMode mode)
+        void End(string signal, string description, ShutdownMode mode)
         {
             pooler.Log.Note(
                 pooler.IsShuttingDown
                     ? $"got {signal} while shutting down, fast exit"
-                    : $"got {signal}, shutting down, {what}"
+                    : $"got {signal}, shutting down, {description}"
             );
             pooler.Shutdown(mode);
         }
     }
 
     /// <summary>Begins to handle signals, because the pooler has started.</summary>
-    internal void Begin() => _begun.TrySetResult(true);
+    internal void Begin() => _started.TrySetResult(true);
 
     public void Dispose()
     {
-        _begun.TrySetResult(false);
+        _started.TrySetResult(false);
         foreach (var registration in _registrations)
             registration.Dispose();
     }
 
-    private void On(PosixSignal signal, Action act) =>
+    private void Register(PosixSignal signal, Action handler) =>
         _registrations.Add(PosixSignalRegistration.Create(signal, context =>
             {
                 context.Cancel = true;
-                _ = _pooler.Log.WatchAsync(HeedAsync(act), $"{signal}");
+                _ = _pooler.Log.WatchAsync(HandleWhenStartedAsync(handler), $"{signal}");
             }));
 
-    private async Task HeedAsync(Action act)
+    private async Task HandleWhenStartedAsync(Action handler)
     {
-        if (await _begun.Task.ConfigureAwait(false))
-            act();
+        if (await _started.Task.ConfigureAwait(false))
+            handler();
     }
 }

@@ -22,13 +22,13 @@ internal sealed partial class Supervisor(
 )
 {
     /// <summary>A process with a shorter life has crashed at its start.</summary>
-    private static readonly TimeSpan s_shortLife = TimeSpan.FromSeconds(2);
-    private const int MostShortLives = 5;
+    private static readonly TimeSpan s_minUptime = TimeSpan.FromSeconds(2);
+    private const int MaxEarlyCrashes = 5;
     private const int BadInput = 1;
     private const int Continue = 18;
 
     /// <summary>The interval of checks. A stopped process has to be found twice.</summary>
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
 
     private static readonly PosixSignal[] s_forwarded =
     [
@@ -40,48 +40,48 @@ internal sealed partial class Supervisor(
         (PosixSignal)12,
     ];
 
-    private readonly Lock _gate = new();
-    private readonly List<int> _early = [];
-    private int _child;
-    private volatile bool _ending;
+    private readonly Lock _lock = new();
+    private readonly List<int> _pendingSignals = [];
+    private int _childPid;
+    private volatile bool _isStopping;
 
     /// <summary>Runs until dcp ends normally. Returns its exit code, or the last one if it keeps crashing.</summary>
     /// <exception cref="SocketException">An address is not available.</exception>
     internal async Task<int> RunAsync()
     {
-        LostAddresses lost = new(config.Pooler.Strict, isTakeover: false, text =>
+        ListenFailures failures = new(config.Pooler.Strict, isTakeover: false, text =>
             logger.LogWarning("supervisor: {Text}", text)
         );
-        List<(EndPoint EndPoint, ListenSettings Settings)> wanted = [];
-        foreach (var (_, getSettings, findAsync) in ListenAddresses.OwnersIn(config))
+        List<(EndPoint EndPoint, ListenSettings Settings)> desired = [];
+        foreach (var (_, getSettings, findAsync) in ListenAddresses.GetOwners(config))
         {
             var settings = getSettings();
-            var endPoints = await findAsync(lost).ConfigureAwait(false);
-            wanted.AddRange(endPoints.Select(endPoint => (endPoint, settings)));
+            var endPoints = await findAsync(failures).ConfigureAwait(false);
+            desired.AddRange(endPoints.Select(endPoint => (endPoint, settings)));
         }
 
-        List<KeptSocket> sockets = [];
+        List<SupervisedSocket> sockets = [];
         List<PosixSignalRegistration> signals = [];
         try
         {
             // This comes first, because once clients can connect, a signal is meant for dcp and not only for this
             // process.
             signals.AddRange(s_forwarded.Select(Forward));
-            foreach (var (endPoint, settings) in wanted)
+            foreach (var (endPoint, settings) in desired)
             {
                 try
                 {
-                    sockets.Add(new KeptSocket(endPoint, settings));
+                    sockets.Add(new SupervisedSocket(endPoint, settings));
                 }
                 catch (SocketException exception)
                 {
-                    lost.Add(endPoint, exception);
+                    failures.Add(endPoint, exception);
                 }
             }
 
             if (sockets.Count == 0)
-                lost.ThrowIfAny();
-            return _ending ? 0 : await KeepRunningAsync(sockets).ConfigureAwait(false);
+                failures.ThrowIfAny();
+            return _isStopping ? 0 : await KeepRunningAsync(sockets).ConfigureAwait(false);
         }
         finally
         {
@@ -92,26 +92,26 @@ internal sealed partial class Supervisor(
         }
     }
 
-    private async Task<int> KeepRunningAsync(List<KeptSocket> sockets)
+    private async Task<int> KeepRunningAsync(List<SupervisedSocket> sockets)
     {
-        for (var shortLives = 0; ; )
+        for (var earlyCrashes = 0; ; )
         {
-            var began = clock.GetTimestamp();
+            var startedAt = clock.GetTimestamp();
             foreach (var socket in sockets)
-                socket.Renew();
+                socket.RebindIfUnlinked();
             var inherited =
                 from socket in sockets
                 where socket.Descriptor is not null
                 select (socket.EndPoint, socket.Descriptor.GetValueOrDefault());
-            var code = await RunOnceAsync(InheritedSockets.Write(inherited)).ConfigureAwait(false);
-            if (code is 0 or BadInput || _ending)
+            var code = await RunOnceAsync(InheritedSockets.Serialize(inherited)).ConfigureAwait(false);
+            if (code is 0 or BadInput || _isStopping)
                 return code;
-            shortLives = clock.GetElapsedTime(began) < s_shortLife ? shortLives + 1 : 0;
-            if (shortLives >= MostShortLives)
+            earlyCrashes = clock.GetElapsedTime(startedAt) < s_minUptime ? earlyCrashes + 1 : 0;
+            if (earlyCrashes >= MaxEarlyCrashes)
             {
                 logger.LogError(
                     "supervisor: dcp exited {Count} times right after startup (exit code {Code}), giving up",
-                    shortLives,
+                    earlyCrashes,
                     code
                 );
                 return code;
@@ -129,17 +129,17 @@ internal sealed partial class Supervisor(
         ProcessStartInfo info = new(command[0], command.Skip(1)) { RedirectStandardInput = true };
         info.Environment[InheritedSockets.Variable] = inherited;
         using var process = Process.Start(info) ?? throw new IOException($"could not start '{command[0]}'");
-        lock (_gate)
+        lock (_lock)
         {
-            _child = process.Id;
-            foreach (var signal in _early)
-                _ = Kill(_child, signal);
-            _early.Clear();
+            _childPid = process.Id;
+            foreach (var signal in _pendingSignals)
+                _ = Kill(_childPid, signal);
+            _pendingSignals.Clear();
         }
 
         await WatchAsync(process).ConfigureAwait(false);
-        lock (_gate)
-            _child = 0;
+        lock (_lock)
+            _childPid = 0;
         return process.ExitCode;
     }
 
@@ -152,7 +152,7 @@ internal sealed partial class Supervisor(
         var end = process.WaitForExitAsync();
         for (var wasStopped = false; !end.IsCompleted; )
         {
-            await Task.WhenAny(end, Task.Delay(s_look, clock)).ConfigureAwait(false);
+            await Task.WhenAny(end, Task.Delay(s_pollInterval, clock)).ConfigureAwait(false);
             var isStopped = !end.IsCompleted && IsStopped(process.Id);
             if (isStopped && wasStopped)
             {
@@ -185,22 +185,22 @@ internal sealed partial class Supervisor(
     private PosixSignalRegistration Forward(PosixSignal signal) => PosixSignalRegistration.Create(signal, context =>
         {
             context.Cancel = true;
-            var ends = signal is PosixSignal.SIGTERM or PosixSignal.SIGINT or PosixSignal.SIGQUIT;
-            if (ends)
-                _ending = true;
+            var isTermination = signal is PosixSignal.SIGTERM or PosixSignal.SIGINT or PosixSignal.SIGQUIT;
+            if (isTermination)
+                _isStopping = true;
 
             // dcp may be starting, with its process not known here yet. Signals that only change its behaviour are not
             // needed then.
-            lock (_gate)
+            lock (_lock)
             {
-                if (_child > 0)
-                    _ = Kill(_child, Number(signal));
-                else if (ends)
-                    _early.Add(Number(signal));
+                if (_childPid > 0)
+                    _ = Kill(_childPid, GetSignalNumber(signal));
+                else if (isTermination)
+                    _pendingSignals.Add(GetSignalNumber(signal));
             }
         });
 
-    private static int Number(PosixSignal signal) =>
+    private static int GetSignalNumber(PosixSignal signal) =>
         signal switch
         {
             PosixSignal.SIGHUP => 1,

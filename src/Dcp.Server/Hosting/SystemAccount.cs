@@ -14,7 +14,7 @@ internal static partial class SystemAccount
 
     /// <summary>Changes to this user with its groups, permanently. Does nothing if it is already the user.</summary>
     /// <exception cref="IOException">The user does not exist, or the process may not change.</exception>
-    internal static void Become(string user)
+    internal static void SwitchTo(string user)
     {
         var (userId, groupId) = Find(user);
         if (EffectiveUser() == userId)
@@ -26,38 +26,38 @@ internal static partial class SystemAccount
     }
 
     /// <exception cref="IOException">The user does not exist.</exception>
-    internal static (uint UserId, uint GroupId) Find(string user)
+    internal static (uint UserId, uint GetGroupId) Find(string user)
     {
         (uint, uint) ids = default;
-        return SystemRecord.Find(
-            (record, room, length, out found) => FindUser(user, record, room, length, out found),
-            record => ids = (IdAt(record + UserIdOffset), IdAt(record + GroupIdOffset))
+        return SystemRecord.TryFind(
+            (record, buffer, length, out found) => FindUser(user, record, buffer, length, out found),
+            record => ids = (ReadId(record + UserIdOffset), ReadId(record + GroupIdOffset))
         )
             ? ids
             : throw new IOException($"user \"{user}\": no such operating system user");
     }
 
     /// <exception cref="IOException">The group does not exist.</exception>
-    internal static uint GroupId(string group)
+    internal static uint GetGroupId(string group)
     {
         var id = 0u;
-        return SystemRecord.Find(
-            (record, room, length, out found) => FindGroup(group, record, room, length, out found),
-            record => id = IdAt(record + UserIdOffset)
+        return SystemRecord.TryFind(
+            (record, buffer, length, out found) => FindGroup(group, record, buffer, length, out found),
+            record => id = ReadId(record + UserIdOffset)
         )
             ? id
             : throw new IOException($"unix_socket_group \"{group}\": no such operating system group");
     }
 
-    private static uint IdAt(nint address) => (uint)Marshal.ReadInt32(address);
+    private static uint ReadId(nint address) => (uint)Marshal.ReadInt32(address);
 
     [LibraryImport("libc", EntryPoint = "getpwnam_r", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int FindUser(string name, nint record, nint room, nint length, out nint found);
+    private static partial int FindUser(string name, nint record, nint buffer, nint length, out nint found);
 
     [LibraryImport("libc", EntryPoint = "getgrnam_r", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int FindGroup(string name, nint record, nint room, nint length, out nint found);
+    private static partial int FindGroup(string name, nint record, nint buffer, nint length, out nint found);
 
     [LibraryImport("libc", EntryPoint = "geteuid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

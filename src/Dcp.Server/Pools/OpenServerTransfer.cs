@@ -6,18 +6,19 @@ namespace Dcp.Server.Pools;
 internal static class OpenServerTransfer
 {
     /// <summary>
-    /// Removes all idle servers, for another process. <see cref="Departed"/> has to be called for each. Any thread.
+    /// Removes all idle servers, for another process. <see cref="OnTransferred"/> has to be called for each. Any
+    /// thread.
     /// </summary>
     internal static IReadOnlyList<ServerConnection> RemoveAllIdle(this Pool pool) =>
-        [.. pool.UnderLock(static state => state.RemoveIdle()).Cast<ServerConnection>()];
+        [.. pool.WithLock(static scheduler => scheduler.RemoveIdle()).Cast<ServerConnection>()];
 
-    /// <summary>Forgets a server that stays open, and frees its place. On its reactor.</summary>
-    internal static void Departed(this Pool pool, ServerConnection server)
+    /// <summary>Forgets a server that stays open, and frees its slot. On its reactor.</summary>
+    internal static void OnTransferred(this Pool pool, ServerConnection server)
     {
-        pool.UnderLock(state => state.Closed(server));
-        server.GiveMember();
-        pool.Terms.Give(server.Kind);
-        PoolSet.ServerClosed(pool);
+        pool.WithLock(scheduler => scheduler.TryMarkClosed(server));
+        server.ReleaseTarget();
+        pool.Constraints.Release(server.Kind);
+        PoolSet.OnServerClosed(pool);
     }
 
     /// <summary>
@@ -26,22 +27,22 @@ internal static class OpenServerTransfer
     /// </summary>
     internal static void Adopt(this Pool pool, ServerConnection server)
     {
-        server.Home = server.Reactor.Index;
-        pool.UnderLock(state => state.Adopt(server));
-        pool.Terms.Take();
+        server.ReactorIndex = server.Reactor.Index;
+        pool.WithLock(scheduler => scheduler.Adopt(server));
+        pool.Constraints.ForceAcquire();
         pool.Set.Log.ServerConnected(server.LogName, server.LocalAddress);
     }
 
     /// <summary>
-    /// Frees the place of a server that keeps running an abandoned statement. False if too many do. Otherwise the
+    /// Frees the slot of a server that keeps running an abandoned statement. False if too many do. Otherwise the
     /// caller has to call <see cref="CloseDetached"/>. On its reactor.
     /// </summary>
     internal static bool TryDetach(this Pool pool, ServerConnection server)
     {
-        if (pool.Settings.MaxAbandonedConnections is not (> 0 and var limit) || !pool.Detached.TryTake(limit))
+        if (pool.Settings.MaxAbandonedConnections is not (> 0 and var limit) || !pool.DetachedServers.TryAcquire(limit))
             return false;
         pool.Set.Log.Note($"{server.LogName} leaves the pool to finish the statement of a disconnected client");
-        pool.Departed(server);
+        pool.OnTransferred(server);
         return true;
     }
 
@@ -49,6 +50,6 @@ internal static class OpenServerTransfer
     internal static void CloseDetached(this Pool pool, ServerConnection server, string reason)
     {
         server.Close(reason);
-        pool.Detached.Give();
+        pool.DetachedServers.Release();
     }
 }

@@ -4,51 +4,53 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Pools;
 
 /// <content>
-/// Servers that have to go: to make room, with their host, or to another host.
+/// Servers that have to go: to free a slot, with their host, or to another host.
 /// </content>
 internal sealed partial class Pool
 {
     /// <summary>Closes the server that has been idle longest. False if none is idle. Any thread.</summary>
-    internal bool EvictOldestIdle(string reason)
+    internal bool TryEvictOldestIdle(string reason)
     {
-        if (UnderLock(state => state.Evict(reason)) is not ServerConnection oldest)
+        if (WithLock(scheduler => scheduler.EvictOldestIdle(reason)) is not ServerConnection oldest)
             return false;
         Discard(oldest, reason);
         return true;
     }
 
     /// <summary>Closes an idle server because there are too many. False if none is idle. Any thread.</summary>
-    internal bool Trim() => EvictOldestIdle(PoolReason.AboveShare);
+    internal bool TryTrim() => TryEvictOldestIdle(PoolReason.AboveShare);
 
     /// <summary>
     /// Closes the servers of a host that may no longer be used: idle ones now, the others when they come back, or at
-    /// once if <paramref name="cut"/> is true. Any thread.
+    /// once if <paramref name="abort"/> is true. Any thread.
     /// </summary>
-    internal void Leave(Member member, string reason, bool cut)
+    internal void DrainTarget(TargetState target, string reason, bool abort)
     {
-        var (busy, idle) = UnderLock(state => (cut ? state.BusyOn(member).ToArray() : [], state.Leave(member, reason)));
+        var (busy, idle) = WithLock(scheduler =>
+            (abort ? scheduler.GetBusyServers(target).ToArray() : [], scheduler.MarkForClose(target, reason))
+        );
         Discard(idle, reason);
         foreach (ServerConnection server in busy)
-            server.Connection?.Post(() => server.Cut(reason));
+            server.Connection?.Post(() => server.Abort(reason));
     }
 
     /// <summary>Closes idle servers now and the others when they come back. Any thread.</summary>
-    /// <param name="listening">Also closes connections that listen for clients.</param>
-    internal void CloseAll(string reason, bool listening = true)
+    /// <param name="includeListeners">Also closes connections that listen for clients.</param>
+    internal void CloseAll(string reason, bool includeListeners = true)
     {
-        if (listening)
-            CloseListening(reason);
-        Discard(UnderLock(state => state.Leave(null, reason)), reason);
+        if (includeListeners)
+            CloseListeners(reason);
+        Discard(WithLock(scheduler => scheduler.MarkForClose(null, reason)), reason);
     }
 
     /// <summary>
     /// Closes connections that listen for clients. Others replace them if they are still needed. Any thread.
     /// </summary>
-    internal void CloseListening(string reason)
+    internal void CloseListeners(string reason)
     {
-        foreach (ServerConnection server in UnderLock(static state => state.Listening.ToArray()))
+        foreach (ServerConnection server in WithLock(static scheduler => scheduler.Listening.ToArray()))
         {
-            server.CloseNeeded ??= reason;
+            server.CloseReason ??= reason;
             server.Reactor.Post(() => (server.Connection?.Owner as Signal)?.Set());
         }
     }
@@ -57,11 +59,11 @@ internal sealed partial class Pool
     /// Closes a server on a host that has more than its share, preferably an idle one, and opens another on the host
     /// that lacks it. False if the pool has none there. Any thread.
     /// </summary>
-    internal bool MoveOne(Member from, bool onlyIdle)
+    internal bool TryRebalanceOne(TargetState from, bool onlyIdle)
     {
-        if (UnderLock(state => state.MoveOne(from, onlyIdle)) is not { } decision)
+        if (WithLock(scheduler => scheduler.RebalanceOne(from, onlyIdle)) is not { } decision)
             return false;
-        Act(decision);
+        Execute(decision);
         return true;
     }
 

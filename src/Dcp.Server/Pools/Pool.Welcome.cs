@@ -8,24 +8,24 @@ namespace Dcp.Server.Pools;
 internal sealed partial class Pool
 {
     /// <summary>
-    /// Limit of different sets of startup parameters that are remembered. Others need a server each time.
+    /// Maximum number of different sets of startup parameters that are remembered. Others need a server each time.
     /// </summary>
-    private const int MaxRemembered = 1000;
+    private const int MaxCachedStartups = 1000;
 
-    private const string Name = "application_name";
+    private const string ApplicationName = "application_name";
 
     internal const string ConfigurationChanged = "database configuration changed";
 
-    private readonly ConcurrentDictionary<string, ParameterValues> _remembered = new();
-    private readonly RequestedParameters?[] _lately = new RequestedParameters?[16];
-    private int _nextLately;
-    private volatile IReadOnlyList<KeyValuePair<string, string>> _welcome = [];
+    private readonly ConcurrentDictionary<string, ParameterValues> _overridesByStartup = new();
+    private readonly RequestedParameters?[] _recentStartups = new RequestedParameters?[16];
+    private int _nextRecent;
+    private volatile IReadOnlyList<KeyValuePair<string, string>> _loginParameters = [];
 
     /// <summary>The parameters of the last server's login. Set last and cleared first. Any thread.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> Welcome => _welcome;
+    internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters => _loginParameters;
 
-    /// <inheritdoc cref="ServerConnection.Own"/>
-    internal ParameterValues Own { get; private set; } = ParameterValues.Empty;
+    /// <inheritdoc cref="ServerConnection.ConnectQueryParameters"/>
+    internal ParameterValues ConnectQueryParameters { get; private set; } = ParameterValues.Empty;
 
     /// <summary>The latest defaults of the settings that servers report. Any thread.</summary>
     internal ParameterValues Defaults { get; private set; } = ParameterValues.Empty;
@@ -33,12 +33,12 @@ internal sealed partial class Pool
     /// <summary>
     /// Custom settings for which a server's loaded library has rejected a client's value. Any thread.
     /// </summary>
-    internal ParameterValues Rejected { get; set; } = ParameterValues.Empty;
+    internal ParameterValues RejectedSettings { get; set; } = ParameterValues.Empty;
 
-    internal OutdatedDefaults OutdatedDefaults { get; } = new();
+    internal DefaultsChangeDetector OutdatedDefaults { get; } = new();
 
     /// <summary>Null until a client has asked for a sequence value in a later transaction. Any thread.</summary>
-    internal SequenceReaders? SequenceReaders { get; set; }
+    internal SequenceReadPredictor? SequenceReaders { get; set; }
 
     /// <summary>
     /// Closes all servers because their host or login has changed, perhaps to another database. The old servers'
@@ -46,87 +46,90 @@ internal sealed partial class Pool
     /// </summary>
     internal void Reconnect()
     {
-        ForgetWelcome();
+        ClearLoginParameters();
         CloseAll(ConfigurationChanged);
     }
 
     /// <summary>
     /// Forgets the parameters for new clients, because the next server may be that of another database.
     /// </summary>
-    internal void ForgetWelcome()
+    internal void ClearLoginParameters()
     {
-        _welcome = [];
-        ForgetRequests();
+        _loginParameters = [];
+        ClearStartupCache();
     }
 
-    /// <summary>Notes the parameters of a server that has logged in. Equal sets share one object. Any thread.</summary>
-    internal void Learn(ServerConnection server)
+    /// <summary>
+    /// Records the parameters of a server that has logged in. Equal sets share one object. Any thread.
+    /// </summary>
+    internal void RecordLoginParameters(ServerConnection server)
     {
-        if (!Own.Matches(server.Own))
+        if (!ConnectQueryParameters.Matches(server.ConnectQueryParameters))
         {
-            Own = server.Own;
-            ForgetRequests();
+            ConnectQueryParameters = server.ConnectQueryParameters;
+            ClearStartupCache();
         }
 
-        LearnDefaults(server.Defaults.Reported);
-        _welcome = server.Welcome;
+        UpdateDefaults(server.Defaults.Reported);
+        _loginParameters = server.LoginParameters;
     }
 
     /// <summary>Any thread.</summary>
-    internal void LearnDefaults(ParameterValues defaults)
+    internal void UpdateDefaults(ParameterValues defaults)
     {
         if (Defaults.Matches(defaults))
             return;
 
         Defaults = defaults;
-        ForgetRequests();
+        ClearStartupCache();
     }
 
     /// <summary>
     /// The session of a client with these startup parameters; null if a server has to try them. Any thread.
     /// </summary>
     /// <param name="requested">The startup parameters other than user and database.</param>
-    internal RequestedParameters? FindWelcome(IReadOnlyList<KeyValuePair<string, string>> requested)
+    internal RequestedParameters? FindStartup(IReadOnlyList<KeyValuePair<string, string>> requested)
     {
-        if (Welcome.Count == 0 || Database.Outage.IsGivenUp(Set))
+        if (LoginParameters.Count == 0 || Database.Outage.HasTimedOut(Set))
             return null;
 
         string? application = null;
         for (var i = 0; i < requested.Count; i++)
         {
-            if (Database.Effects.Names.IsCheckedPerSession(requested[i].Key))
+            if (Database.Schema.Effects.IsCheckedPerSession(requested[i].Key))
                 return null;
 
-            application = IsName(requested[i].Key) ? requested[i].Value : application;
+            application = IsApplicationName(requested[i].Key) ? requested[i].Value : application;
         }
 
         // Clients of one application have the same parameters, and keep them only once.
-        foreach (var known in _lately)
+        foreach (var recent in _recentStartups)
         {
-            if (known is not null && known.IsOf(requested) && ReferenceEquals(known.Defaults, Defaults))
-                return known;
+            if (recent is not null && recent.Matches(requested) && ReferenceEquals(recent.Defaults, Defaults))
+                return recent;
         }
 
-        var overrides = Own;
-        if (requested.Count > 0 && !_remembered.TryGetValue(Key(requested), out overrides))
+        var overrides = ConnectQueryParameters;
+        if (requested.Count > 0 && !_overridesByStartup.TryGetValue(GetCacheKey(requested), out overrides))
             return null;
 
         // application_name may have any value and often differs between clients, so it is not part of the key.
         RequestedParameters request = new(
             [.. requested],
-            application is null ? overrides : overrides.With(Name, application),
+            application is null ? overrides : overrides.With(ApplicationName, application),
             Defaults
         );
-        return _lately[(uint)Interlocked.Increment(ref _nextLately) % _lately.Length] = request;
+        return _recentStartups[(uint)Interlocked.Increment(ref _nextRecent) % _recentStartups.Length] = request;
     }
 
     /// <summary>Remembers the overrides that a server has made of startup parameters. Any thread.</summary>
-    internal void Remember(RequestedParameters request)
+    internal void CacheStartup(RequestedParameters request)
     {
-        if (_remembered.Count < MaxRemembered && Welcome.Count > 0)
-            _remembered[Key(request.Requested)] = Own[Name] is { } own
-                ? request.Overrides.With(Name, own)
-                : request.Overrides.Without(Name);
+        if (_overridesByStartup.Count < MaxCachedStartups && LoginParameters.Count > 0)
+            _overridesByStartup[GetCacheKey(request.Requested)] = ConnectQueryParameters[ApplicationName]
+                is { } applicationName
+                ? request.Overrides.With(ApplicationName, applicationName)
+                : request.Overrides.Without(ApplicationName);
     }
 
     /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
@@ -139,17 +142,20 @@ internal sealed partial class Pool
         )
             return;
         Database.DetectedDialect = Dialect.CockroachDb;
-        Set.Log.IsCockroach(Database.Name);
+        Set.Log.CockroachDetected(Database.Name);
     }
 
-    private void ForgetRequests()
+    private void ClearStartupCache()
     {
-        _remembered.Clear();
-        Array.Clear(_lately);
+        _overridesByStartup.Clear();
+        Array.Clear(_recentStartups);
     }
 
-    private static string Key(IReadOnlyList<KeyValuePair<string, string>> requested) =>
-        string.Join('\0', requested.Where(item => !IsName(item.Key)).Select(item => $"{item.Key}\0{item.Value}"));
+    private static string GetCacheKey(IReadOnlyList<KeyValuePair<string, string>> requested) =>
+        string.Join(
+            '\0',
+            requested.Where(item => !IsApplicationName(item.Key)).Select(item => $"{item.Key}\0{item.Value}")
+        );
 
-    private static bool IsName(string name) => SettingNames.Is(name, Name);
+    private static bool IsApplicationName(string name) => SettingNames.AreEqual(name, ApplicationName);
 }

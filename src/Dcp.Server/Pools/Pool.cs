@@ -1,23 +1,23 @@
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The server connections of one database and user, and the clients that wait for one. <see cref="PoolState"/> makes
-/// all decisions, over all reactors and under one lock. The lock is held only for that, never across IO. A connection
-/// is only used on its own reactor, and moves to the reactor of its next client.
+/// The server connections of one database and user, and the clients that wait for one. <see cref="PoolScheduler"/>
+/// makes all decisions, over all reactors and under one lock. The lock is held only for that, never across IO. A
+/// connection is only used on its own reactor, and moves to the reactor of its next client.
 /// </summary>
 /// <remarks>
-/// Members are for any thread if they say so. <c>Pool.Welcome.cs</c> has the parameters for new clients.
+/// Members are for any thread if they say so. <c>Pool.LoginParameters.cs</c> has the parameters for new clients.
 /// </remarks>
 internal sealed partial class Pool
 {
-    private readonly PoolState _state;
-    private PoolGate _gate = new();
-    private volatile PoolSteering? _steering;
+    private readonly PoolScheduler _scheduler;
+    private PoolLock _gate = new();
+    private volatile PoolAutoSizer? _autoSizer;
     private int _clients;
 
     internal Pool(
@@ -32,13 +32,18 @@ internal sealed partial class Pool
         Database = database;
         User = user;
         Reactors = reactors;
-        Terms = new PoolTerms(this);
-        _state = new PoolState(reactors.Count, new PoolTime(reactors[0].Clock.TimestampFrequency), settings, Terms);
-        Remember(settings);
-        _steering = settings.AutoSize is { } bounds ? new PoolSteering(bounds) : null;
+        Constraints = new PoolConstraints(this);
+        _scheduler = new PoolScheduler(
+            reactors.Count,
+            new PoolTime(reactors[0].Clock.TimestampFrequency),
+            settings,
+            Constraints
+        );
+        CopyHotSettings(settings);
+        _autoSizer = settings.AutoSize is { } bounds ? new PoolAutoSizer(bounds) : null;
         CountersByReactor = [.. reactors.Select(reactor => new Counters(LatencyBuckets.For(reactor.Clock)))];
-        Credentials = PoolCredentials.Of(set.Catalog.Config, database, user.Name, null);
-        Share.Limit = set.Catalog.ShareOf(this).Guaranteed;
+        Credentials = PoolCredentials.Resolve(set.Registry.Config, database, user.Name, null);
+        ClusterShare.Max = set.Registry.GetClusterShare(this).Guaranteed;
     }
 
     internal PoolSet Set { get; }
@@ -47,7 +52,7 @@ internal sealed partial class Pool
 
     internal Account User { get; }
 
-    internal PoolTerms Terms { get; }
+    internal PoolConstraints Constraints { get; }
 
     /// <summary>
     /// The database's entry sets the user, so the pool can open servers before the first client connects.
@@ -59,19 +64,19 @@ internal sealed partial class Pool
     internal Counters[] CountersByReactor { get; }
 
     /// <summary>Any thread.</summary>
-    internal Listings Listings => field ??= new();
+    internal SettingsProbeCache SettingsProbeCache => field ??= new();
 
     /// <summary>The time from which the next clean server is audited (timestamp). Any thread.</summary>
-    internal long AuditAt { get; set; }
+    internal long NextAuditAt { get; set; }
 
     /// <summary>This node's part of a pool size that all nodes share (scope=cluster); otherwise unlimited.</summary>
-    internal Budget Share { get; } = new(0);
+    internal ConnectionLimit ClusterShare { get; } = new(0);
 
     /// <summary>The reads that wait outside of the queue for a turn on the primary (reads_on_primary).</summary>
-    internal Budget Held { get; } = new(0);
+    internal ConnectionLimit WaitingReads { get; } = new(0);
 
     /// <summary>The servers that finish abandoned statements outside the pool (max_abandoned_connections).</summary>
-    internal Budget Detached { get; } = new(0);
+    internal ConnectionLimit DetachedServers { get; } = new(0);
 
     /// <summary>The credentials of its servers. Any thread.</summary>
     internal ServerCredentials Credentials { get; private set; }
@@ -79,74 +84,74 @@ internal sealed partial class Pool
     /// <summary>The pool's settings. A reload replaces them. Any thread.</summary>
     internal PoolerSettings Settings
     {
-        get => _state.Settings;
+        get => _scheduler.Settings;
         set
         {
-            UnderLock(state => state.Settings = value);
-            Remember(value);
+            WithLock(scheduler => scheduler.Settings = value);
+            CopyHotSettings(value);
         }
     }
 
     /// <summary>Requests may run again. A copy from <see cref="Settings"/>, which has many cache lines.</summary>
-    internal bool RunsAgain { get; private set; }
+    internal bool CanRetry { get; private set; }
 
     /// <summary>Servers are reset after every transaction. Another copy.</summary>
-    internal bool IsAlwaysReset { get; private set; }
+    internal bool AlwaysRunsResetQuery { get; private set; }
 
-    /// <summary>Servers are cleaned between any two clients. Another copy.</summary>
-    internal bool IsAlwaysCleaned { get; private set; }
+    /// <summary>Servers are reset between any two clients. Another copy.</summary>
+    internal bool ResetsBetweenClients { get; private set; }
 
     /// <summary>The pool's limits are for all nodes together. Another copy.</summary>
-    internal bool SharesLimits { get; private set; }
+    internal bool HasClusterLimits { get; private set; }
 
     /// <summary>Other pools come first at a shared limit (quality_of_service=background). Another copy.</summary>
     internal bool IsBackground { get; private set; }
 
     /// <summary>The pool was removed and does not come back: a new client gets a new pool.</summary>
-    internal bool IsGone { get; set; }
+    internal bool IsRemoved { get; set; }
 
     /// <summary>The number of clients that belong to the pool, waiting or not. Their sessions maintain it.</summary>
-    internal int Clients => Volatile.Read(ref _clients);
+    internal int ClientCount => Volatile.Read(ref _clients);
 
-    /// <summary>The present size, 0 for no limit. Any thread.</summary>
-    internal int Size => _steering?.Size ?? Settings.PoolSize;
+    /// <summary>The current size, 0 for no limit. Any thread.</summary>
+    internal int Size => _autoSizer?.Size ?? Settings.PoolSize;
 
-    /// <summary>The steering of the size (pool_size = auto); null if it is fixed. Any thread.</summary>
-    internal PoolSteering? Steering => _steering;
+    /// <summary>The automatic sizing (pool_size = auto); null if it is fixed. Any thread.</summary>
+    internal PoolAutoSizer? AutoSizer => _autoSizer;
 
     /// <summary>Clients wait for a server. Any thread.</summary>
-    internal bool HasWaiters => UnderLock(static state => state.HasWaiters);
+    internal bool HasWaiters => WithLock(static scheduler => scheduler.HasWaiters);
 
-    /// <inheritdoc cref="PoolState.LoginFailure"/>
-    internal PoolError? LoginFailure => UnderLock(static state => state.LoginFailure);
+    /// <inheritdoc cref="PoolScheduler.LoginFailure"/>
+    internal PoolError? LoginFailure => WithLock(static scheduler => scheduler.LoginFailure);
 
     /// <summary>The time since which the longest-idle server is idle; null if none is. Any thread.</summary>
-    internal long? OldestIdle => UnderLock(static state => state.Lendable.Idle?.IdleSince);
+    internal long? OldestIdleSince => WithLock(static scheduler => scheduler.EvictionInfo.Idle?.IdleSince);
 
-    /// <inheritdoc cref="PoolTerms.History"/>
-    internal PlaceHistory History => Terms.History;
+    /// <inheritdoc cref="PoolConstraints.DemandHistory"/>
+    internal SlotDemandHistory DemandHistory => Constraints.DemandHistory;
 
     /// <summary>
-    /// The time since which <see cref="Care"/> has seen neither client nor server, or null. Any thread.
+    /// The time since which <see cref="OnHeartbeat"/> has seen neither client nor server, or null. Any thread.
     /// </summary>
-    internal long? UnusedSince => UnderLock(static state => state.UnusedSince);
+    internal long? UnusedSince => WithLock(static scheduler => scheduler.UnusedSince);
 
     /// <summary>The number of servers that clients use, or would use if there were more. Any thread.</summary>
-    internal int Demand => UnderLock(static state => state.Demand);
+    internal int Demand => WithLock(static scheduler => scheduler.Demand);
 
     /// <summary>Begins to measure for how long the lock is held, for the benchmark. Any thread.</summary>
-    internal GateMeter MeterGate() => _gate.Meter = new GateMeter();
+    internal PoolLockMeter StartLockMeter() => _gate.Meter = new PoolLockMeter();
 
     /// <summary>Applies secrets that a reload may have changed, and keys from a client's login. Any thread.</summary>
-    internal void TakeCredentials(ScramKeys? keys) =>
-        Credentials = PoolCredentials.Of(Set.Catalog.Config, Database, User.Name, keys ?? Credentials.Keys);
+    internal void RefreshCredentials(ScramKeys? keys) =>
+        Credentials = PoolCredentials.Resolve(Set.Registry.Config, Database, User.Name, keys ?? Credentials.Keys);
 
-    internal void ClientJoined() => Interlocked.Increment(ref _clients);
+    internal void OnClientJoined() => Interlocked.Increment(ref _clients);
 
-    internal void ClientLeft() => Interlocked.Decrement(ref _clients);
+    internal void OnClientLeft() => Interlocked.Decrement(ref _clients);
 
-    /// <summary>Notes that the pool is about to be used. Any thread.</summary>
-    internal void Touch() => UnderLock(static state => state.Touch());
+    /// <summary>Records that the pool is about to be used. Any thread.</summary>
+    internal void Touch() => WithLock(static scheduler => scheduler.Touch());
 
     /// <summary>
     /// Returns a free server for the client. If there is none, returns null and the client waits: its signal is set as
@@ -156,22 +161,22 @@ internal sealed partial class Pool
     {
         var now = waiter.Reactor.Now;
         PoolDecision decision;
-        using (_gate.Hold())
-            decision = _state.Ask(waiter, now);
+        using (_gate.EnterScope())
+            decision = _scheduler.Acquire(waiter, now);
         // Only the server's own reactor may use its connection.
         if (
-            decision.Step == PoolStep.Hand
+            decision.Action == PoolAction.Assign
             && decision.Server is ServerConnection server
             && ReferenceEquals(server.Reactor, waiter.Reactor)
             && server.IsUsable
             && ReferenceEquals(decision.Client, waiter)
         )
         {
-            waiter.Assigned = false;
+            waiter.IsAssigned = false;
             return server;
         }
 
-        if (Act(decision) && !ReferenceEquals(decision.Client, waiter))
+        if (Execute(decision) && !ReferenceEquals(decision.Client, waiter))
             Grow();
         return null;
     }
@@ -180,9 +185,9 @@ internal sealed partial class Pool
     /// Lets the client wait for a server of its own. Its signal is set when there is one, or an error. On the waiter's
     /// reactor.
     /// </summary>
-    internal void RentOwn(Waiter waiter)
+    internal void RentDedicated(Waiter waiter)
     {
-        waiter.Kind = waiter.ListensAt is null ? ServerKind.Own : ServerKind.Listening;
+        waiter.Kind = waiter.ListenEndPoint is null ? ServerKind.Dedicated : ServerKind.Listening;
         _ = Rent(waiter);
     }
 
@@ -196,51 +201,52 @@ internal sealed partial class Pool
         var now = reactor.Now;
         server.Owner = null;
         PoolDecision decision;
-        using (_gate.Hold())
-            decision = _state.GiveBack(server, reactor.Index, now);
-        Act(decision);
+        using (_gate.EnterScope())
+            decision = _scheduler.Release(server, reactor.Index, now);
+        Execute(decision);
     }
 
-    /// <summary>Notes that the reset query of a server has begun. On its reactor.</summary>
-    internal void Testing(ServerConnection server) => UnderLock(state => state.Testing(server));
+    /// <summary>Records that the reset query of a server has begun. On its reactor.</summary>
+    internal void MarkTesting(ServerConnection server) => WithLock(scheduler => scheduler.MarkTesting(server));
 
     /// <summary>
-    /// Notes that a cancel request for the server has ended, so that it may be used again. On its reactor.
+    /// Records that a cancel request for the server has ended, so that it may be used again. On its reactor.
     /// </summary>
-    internal void CancelDone(ServerConnection server)
+    internal void OnCancelCompleted(ServerConnection server)
     {
-        server.CancelsUnderWay--;
-        if (server.CancelsUnderWay == 0 && server.State == ServerState.BeingCanceled)
+        server.PendingCancels--;
+        if (server.PendingCancels == 0 && server.State == ServerState.BeingCanceled)
             Return(server);
     }
 
-    /// <summary>The present numbers and servers. Any thread.</summary>
+    /// <summary>The current numbers and servers. Any thread.</summary>
     internal PoolSnapshot Snapshot()
     {
         var now = Reactors[0].Clock.GetTimestamp();
-        return UnderLock(state => PoolSnapshot.Of(this, state, now));
+        return WithLock(scheduler => PoolSnapshot.Create(this, scheduler, now));
     }
 
     /// <summary>The server has to be checked before a client gets it. Any thread.</summary>
-    internal bool IsUnsure(ServerConnection server) => _state.IsUnsure(server, server.Reactor.Clock.GetTimestamp());
+    internal bool NeedsCheck(ServerConnection server) =>
+        _scheduler.NeedsCheck(server, server.Reactor.Clock.GetTimestamp());
 
     /// <summary>
-    /// Does the pool's regular work, a few times a second: closes idle and old servers, keeps min_pool_size, and uses
+    /// Runs the pool's maintenance, a few times a second: closes idle and old servers, keeps min_pool_size, and uses
     /// the reserve. One thread.
     /// </summary>
-    internal void Care()
+    internal void OnHeartbeat()
     {
         var now = Reactors[0].Clock.GetTimestamp();
-        foreach (var decision in UnderLock(state => state.Care(now, Clients > 0)))
-            Act(decision);
-        Steer();
+        foreach (var decision in WithLock(scheduler => scheduler.OnHeartbeat(now, ClientCount > 0)))
+            Execute(decision);
+        UpdateAutoSize();
         Grow();
     }
 
     /// <summary>Forgets failed logins, because the host or login has changed. Any thread.</summary>
-    internal void ForgetFailure()
+    internal void ClearLoginFailure()
     {
-        UnderLock(static state => state.ForgetFailure());
+        WithLock(static scheduler => scheduler.ClearLoginFailure());
         Grow();
     }
 
@@ -254,27 +260,27 @@ internal sealed partial class Pool
         }
 
         server.ReadShutdownError();
-        if (!UnderLock(state => state.Closed(server, isLost: server.Connection is not { IsAlive: true })))
+        if (!WithLock(scheduler => scheduler.TryMarkClosed(server, isLost: server.Connection is not { IsAlive: true })))
             return;
         server.Close(reason);
-        Terms.Give(server.Kind);
-        PoolSet.ServerClosed(this);
+        Constraints.Release(server.Kind);
+        PoolSet.OnServerClosed(this);
     }
 
     /// <summary>Handles an idle server that was lost or sent something that it may not. On its reactor.</summary>
-    internal void LostWhileIdle(ServerConnection server, string reason)
+    internal void OnIdleServerLost(ServerConnection server, string reason)
     {
         var now = server.Reactor.Clock.GetTimestamp();
-        var decision = UnderLock(state => state.LostWhileIdle(server, reason, now));
-        Act(decision);
-        if (decision.Pause > TimeSpan.Zero)
-            server.Reactor.Schedule(decision.Pause, Grow);
+        var decision = WithLock(scheduler => scheduler.OnIdleServerLost(server, reason, now));
+        Execute(decision);
+        if (decision.RetryDelay > TimeSpan.Zero)
+            server.Reactor.Schedule(decision.RetryDelay, Grow);
     }
 
     /// <summary>Handles a new server that has logged in. On its reactor.</summary>
-    internal void LoggedIn(ServerConnection server)
+    internal void OnServerLoggedIn(ServerConnection server)
     {
-        UnderLock(state => state.LoggedIn(server));
+        WithLock(scheduler => scheduler.OnLoggedIn(server));
         Set.Log.ServerConnected(server.LogName, server.LocalAddress);
         LogFlavor(server);
     }
@@ -291,26 +297,26 @@ internal sealed partial class Pool
     /// Runs an action under the lock. Not for <see cref="Rent"/> and <see cref="Return"/>, which every transaction
     /// calls and which allocate nothing.
     /// </summary>
-    internal T UnderLock<T>(Func<PoolState, T> deed)
+    internal T WithLock<T>(Func<PoolScheduler, T> action)
     {
-        using (_gate.Hold())
-            return deed(_state);
+        using (_gate.EnterScope())
+            return action(_scheduler);
     }
 
-    internal void UnderLock(Action<PoolState> deed)
+    internal void WithLock(Action<PoolScheduler> action)
     {
-        using (_gate.Hold())
-            deed(_state);
+        using (_gate.EnterScope())
+            action(_scheduler);
     }
 
-    private void Remember(PoolerSettings settings)
+    private void CopyHotSettings(PoolerSettings settings)
     {
         IsBackground = settings.QualityOfService == QualityOfService.Background;
-        RunsAgain = settings.RunsAgain;
-        IsAlwaysReset = settings.ServerResetQueryAlways;
-        IsAlwaysCleaned = settings.ServerCleanAlways;
-        AuditAt = Audit.NextAt(Reactors[0], settings, Set.Count);
-        SharesLimits = settings.LimitScope == LimitScope.Cluster;
+        CanRetry = settings.HasRetries;
+        AlwaysRunsResetQuery = settings.ServerResetQueryAlways;
+        ResetsBetweenClients = settings.ServerCleanAlways;
+        NextAuditAt = SessionAudit.GetNextAuditAt(Reactors[0], settings, Set.Count);
+        HasClusterLimits = settings.LimitScope == LimitScope.Cluster;
     }
 
     private void Grow(bool withMinimum)
@@ -319,44 +325,44 @@ internal sealed partial class Pool
         do
         {
             var now = Reactors[0].Clock.GetTimestamp();
-            using (_gate.Hold())
-                decision = _state.Next(now, withMinimum);
-        } while (Act(decision));
+            using (_gate.EnterScope())
+                decision = _scheduler.DecideNext(now, withMinimum);
+        } while (Execute(decision));
     }
 
     /// <summary>Carries out a decision. True if there may be more to do.</summary>
-    private bool Act(in PoolDecision decision)
+    private bool Execute(in PoolDecision decision)
     {
         var server = (ServerConnection?)decision.Server;
-        switch (decision.Step)
+        switch (decision.Action)
         {
-            case PoolStep.Hand:
-                Delivery.Begin(server!, decision.Client!);
+            case PoolAction.Assign:
+                ServerHandoff.Begin(server!, decision.Client!);
                 return true;
-            case PoolStep.Rest:
-                server!.Rest();
+            case PoolAction.MakeIdle:
+                server!.WatchWhileIdle();
                 return false;
-            case PoolStep.Check:
-                ServerStart.Check(server!);
+            case PoolAction.Check:
+                ServerActivator.Check(server!);
                 return true;
-            case PoolStep.Open:
-                if (decision.Reason == PoolReason.Reserve)
+            case PoolAction.Open:
+                if (decision.Reason == PoolReason.UsingReserve)
                     Set.Log.TakingReserve(server!.LogName);
-                ServerStart.Open(server!, decision.Client);
+                ServerActivator.Open(server!, decision.Client);
                 return true;
-            case PoolStep.Close:
+            case PoolAction.Close:
                 Discard(server!, decision.Reason);
                 return false;
-            case PoolStep.MakeRoom:
+            case PoolAction.Evict:
                 // This pool is called again when that server has closed.
                 PoolSet.EvictIdle(this, decision.Limit!);
                 return false;
-            case PoolStep.Fail:
+            case PoolAction.Fail:
                 decision.Client!.Signal.Set();
                 return false;
             default:
-                if (decision.Pause > TimeSpan.Zero)
-                    GrowLater(decision.Pause);
+                if (decision.RetryDelay > TimeSpan.Zero)
+                    GrowLater(decision.RetryDelay);
                 return false;
         }
     }
@@ -366,18 +372,20 @@ internal sealed partial class Pool
         var reactor = Reactor.Current ?? Reactors[0];
         reactor.Post(() => reactor.Schedule(pause, () =>
             {
-                UnderLock(static state => state.PauseOver());
+                WithLock(static scheduler => scheduler.OnRetryDelayElapsed());
                 Grow();
             }));
     }
 
     /// <summary>Measures the pool, and applies the size that is best now. One thread.</summary>
-    private void Steer()
+    private void UpdateAutoSize()
     {
         if (Settings.AutoSize is { } bounds)
-            (_steering ??= new PoolSteering(bounds)).Look(this, bounds);
+            (_autoSizer ??= new PoolAutoSizer(bounds)).Update(this, bounds);
         else
-            _steering = null;
-        UnderLock(state => state.Steer(_steering?.Size ?? 0, _steering?.Ceiling ?? 0, Terms.Overflow));
+            _autoSizer = null;
+        WithLock(scheduler =>
+            scheduler.SetAutoSize(_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.Overflow)
+        );
     }
 }

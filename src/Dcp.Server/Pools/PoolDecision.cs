@@ -6,34 +6,34 @@ namespace Dcp.Server.Pools;
 /// <param name="Server">The server that the decision is about.</param>
 /// <param name="Client">The client that the decision is for; null if there is none.</param>
 internal readonly record struct PoolDecision(
-    PoolStep Step,
+    PoolAction Action,
     string Reason,
     PooledServer? Server = null,
     Waiter? Client = null
 )
 {
-    /// <summary>The limit that is reached, for <see cref="PoolStep.MakeRoom"/>.</summary>
-    internal Budget? Limit { get; init; }
+    /// <summary>The limit that is reached, for <see cref="PoolAction.Evict"/>.</summary>
+    internal ConnectionLimit? Limit { get; init; }
 
     /// <summary>Time until the pool has to ask again; zero if it need not.</summary>
-    internal TimeSpan Pause { get; init; }
+    internal TimeSpan RetryDelay { get; init; }
 
     /// <summary>The obstacle can be removed, or disappears with time.</summary>
-    internal bool IsTemporary => Step == PoolStep.MakeRoom || Pause > TimeSpan.Zero;
+    internal bool IsTemporary => Action == PoolAction.Evict || RetryDelay > TimeSpan.Zero;
 
-    internal static PoolDecision Wait(string reason) => new(PoolStep.Wait, reason);
+    internal static PoolDecision Wait(string reason) => new(PoolAction.Wait, reason);
 
-    internal static PoolDecision Close(PooledServer server, string reason) => new(PoolStep.Close, reason, server);
+    internal static PoolDecision Close(PooledServer server, string reason) => new(PoolAction.Close, reason, server);
 }
 
 /// <summary>The kinds of decisions.</summary>
-internal enum PoolStep
+internal enum PoolAction
 {
     /// <summary>Nothing happens until the next event, or until the pause is over.</summary>
     Wait,
 
     /// <summary>The client gets the server.</summary>
-    Hand,
+    Assign,
 
     /// <summary>The server first runs the check query.</summary>
     Check,
@@ -42,13 +42,13 @@ internal enum PoolStep
     Open,
 
     /// <summary>The server becomes idle.</summary>
-    Rest,
+    MakeIdle,
 
     /// <summary>The server is closed.</summary>
     Close,
 
     /// <summary>Another pool under the same limit has to close an idle server.</summary>
-    MakeRoom,
+    Evict,
 
     /// <summary>The client, or all clients with the same problem, get an error.</summary>
     Fail,
@@ -57,30 +57,32 @@ internal enum PoolStep
 /// <summary>Reasons that the code compares, or that are logged.</summary>
 internal static class PoolReason
 {
-    private const string Evicted = "evicted for ";
+    private const string EvictedPrefix = "evicted for ";
 
     internal const string Paused = "paused";
     internal const string ClientLeft = "client left";
-    internal const string Gone = "server closed the connection";
+    internal const string ServerClosed = "server closed the connection";
     internal const string AboveShare = "too many servers";
     internal const string AboveSize = "too many servers in the pool";
-    internal const string LifetimeOver = "server lifetime over";
-    internal const string IdleForLong = "server idle timeout";
-    internal const string EvictedForSize = $"{Evicted}pool_size";
-    internal const string Moved = "moved to another target";
-    internal const string Wanted = "a client waits";
-    internal const string Reserve = "a client has waited for long";
-    internal const string Minimum = "there are fewer than min_pool_size";
-    internal const string Free = "a server is free";
+    internal const string LifetimeExpired = "server lifetime over";
+    internal const string IdleTimeout = "server idle timeout";
+    internal const string EvictedForSize = $"{EvictedPrefix}pool_size";
+    internal const string Rebalanced = "moved to another target";
+    internal const string ClientWaiting = "a client waits";
+    internal const string UsingReserve = "a client has waited for long";
+    internal const string BelowMinimum = "there are fewer than min_pool_size";
+    internal const string ServerAvailable = "a server is free";
     internal const string Full = "as many are open as may be";
-    internal const string Coming = "enough are on their way";
-    internal const string LoginPause = "logins are under way, or failed lately";
-    internal const string TooFast = "server_connect_rate";
-    internal const string Limited = "a shared limit is reached";
-    internal const string NobodyWaits = "nobody waits whom a server can be given";
+    internal const string EnoughPending = "enough are on their way";
+    internal const string LoginBackoff = "logins are under way, or failed lately";
+    internal const string RateLimited = "server_connect_rate";
+    internal const string SharedLimitReached = "a shared limit is reached";
+    internal const string NoWaiters = "nobody waits whom a server can be given";
 
-    /// <summary>A server had to go because another one needs its place under a limit; null: the pool's own.</summary>
-    internal static string EvictedFor(Budget? limit) => limit is null ? EvictedForSize : Evicted + limit.Setting;
+    /// <summary>A server had to go because another one needs its slot under a limit; null: the pool's own.</summary>
+    internal static string EvictedFor(ConnectionLimit? limit) =>
+        limit is null ? EvictedForSize : EvictedPrefix + limit.SettingName;
 
-    internal static bool IsEviction(string? reason) => reason?.StartsWith(Evicted, StringComparison.Ordinal) is true;
+    internal static bool IsEviction(string? reason) =>
+        reason?.StartsWith(EvictedPrefix, StringComparison.Ordinal) is true;
 }

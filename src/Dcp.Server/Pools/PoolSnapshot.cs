@@ -1,14 +1,15 @@
 namespace Dcp.Server.Pools;
 
-/// <summary>The state of a pool at one moment, for the console and regular work.</summary>
+/// <summary>The state of a pool at one moment, for the console and maintenance.</summary>
 /// <param name="Used">Idle servers that have to be checked before a client gets them.</param>
 /// <param name="Listening">Connections that listen to notifications for all clients of the database. They do not count
 /// as servers.</param>
-/// <param name="OldestWait">The time since which the first client in the queue is waiting (timestamp), or null.</param>
+/// <param name="OldestWaitSince">The time since which the first client in the queue is waiting (timestamp), or
+/// null.</param>
 internal sealed record PoolSnapshot(
     Pool Pool,
     int Waiting,
-    long? OldestWait,
+    long? OldestWaitSince,
     int Login,
     int Idle,
     int Used,
@@ -19,25 +20,25 @@ internal sealed record PoolSnapshot(
     IReadOnlyList<ServerConnection> Listening
 )
 {
-    /// <summary>Servers that work for a client, or are being cleaned after one.</summary>
+    /// <summary>Servers that work for a client, or are being reset after one.</summary>
     internal int InUse => Active + Tested + BeingCanceled;
 
     /// <summary>Under the pool's lock.</summary>
-    internal static PoolSnapshot Of(Pool pool, PoolState state, long now)
+    internal static PoolSnapshot Create(Pool pool, PoolScheduler scheduler, long now)
     {
-        var unsure = state.CountUnsure(now);
+        var needingCheck = scheduler.CountNeedingCheck(now);
         return new PoolSnapshot(
             pool,
-            state.Waiting + pool.Held.Taken,
-            state.OldestWait,
-            state.CountOf(ServerState.New),
-            state.CountOf(ServerState.Idle) - unsure,
-            unsure,
-            state.CountOf(ServerState.Active),
-            state.CountOf(ServerState.Tested),
-            state.CountOf(ServerState.BeingCanceled),
-            [.. state.Servers.Cast<ServerConnection>()],
-            [.. state.Listening.Cast<ServerConnection>()]
+            scheduler.WaitingCount + pool.WaitingReads.Count,
+            scheduler.OldestWaitSince,
+            scheduler.CountInState(ServerState.New),
+            scheduler.CountInState(ServerState.Idle) - needingCheck,
+            needingCheck,
+            scheduler.CountInState(ServerState.Active),
+            scheduler.CountInState(ServerState.Tested),
+            scheduler.CountInState(ServerState.BeingCanceled),
+            [.. scheduler.Servers.Cast<ServerConnection>()],
+            [.. scheduler.Listening.Cast<ServerConnection>()]
         );
     }
 }

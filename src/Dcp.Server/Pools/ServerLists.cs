@@ -6,22 +6,23 @@ namespace Dcp.Server.Pools;
 /// which they became idle. So a client that takes one from its own reactor touches no memory that another core has
 /// written, except the pool's lock. Under that lock.
 /// </summary>
-/// <param name="reactors">0 if each server belongs to one client until it is closed, so that none is ever idle.</param>
-internal sealed class ServerLists(int reactors)
+/// <param name="reactorCount">0 if each server belongs to one client until it is closed, so that none is ever
+/// idle.</param>
+internal sealed class ServerLists(int reactorCount)
 {
     private readonly List<PooledServer> _all = [];
-    private readonly Chain<PooledServer> _new = new();
-    private readonly Chain<PooledServer> _tested = new();
-    private readonly Chain<PooledServer> _canceled = new();
-    private readonly Chain<PooledServer>[] _idle =
+    private readonly IntrusiveList<PooledServer> _new = new();
+    private readonly IntrusiveList<PooledServer> _tested = new();
+    private readonly IntrusiveList<PooledServer> _canceled = new();
+    private readonly IntrusiveList<PooledServer>[] _idle =
     [
-        .. Enumerable.Range(0, reactors).Select(_ => new Chain<PooledServer>()),
+        .. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<PooledServer>()),
     ];
-    private long _next;
+    private long _nextIdleSequence;
 
     internal int Count { get; private set; }
 
-    internal int CountIdle { get; private set; }
+    internal int IdleCount { get; private set; }
 
     /// <summary>All servers, in the order in which they were opened.</summary>
     internal IReadOnlyList<PooledServer> All => _all;
@@ -31,12 +32,12 @@ internal sealed class ServerLists(int reactors)
     /// <summary>Servers that dcp asks something before they come back.</summary>
     internal IEnumerable<PooledServer> Tested => _tested.All;
 
-    internal int CountOf(ServerState state) =>
+    internal int CountInState(ServerState state) =>
         state switch
         {
             ServerState.New => _new.Count,
-            ServerState.Idle => CountIdle,
-            ServerState.Active => Count - CountIdle - _new.Count - _tested.Count - _canceled.Count,
+            ServerState.Idle => IdleCount,
+            ServerState.Active => Count - IdleCount - _new.Count - _tested.Count - _canceled.Count,
             ServerState.Tested => _tested.Count,
             ServerState.BeingCanceled => _canceled.Count,
             _ => 0,
@@ -56,20 +57,20 @@ internal sealed class ServerLists(int reactors)
     /// </summary>
     internal void Move(PooledServer server, ServerState to)
     {
-        if (!IsStep(server.State, to))
+        if (!IsValidTransition(server.State, to))
             throw new InvalidOperationException($"A server cannot go from {server.State} to {to}.");
-        server.Chain?.Remove(server);
+        server.List?.Remove(server);
         if (server.State == ServerState.Idle)
-            CountIdle--;
+            IdleCount--;
         server.State = to;
         switch (to)
         {
             case ServerState.Active:
                 break;
             case ServerState.Idle:
-                server.IdleNumber = _next++;
-                _idle[server.Home].AddLast(server);
-                CountIdle++;
+                server.IdleSequence = _nextIdleSequence++;
+                _idle[server.ReactorIndex].AddLast(server);
+                IdleCount++;
                 break;
             case ServerState.Closed:
                 _all.Remove(server);
@@ -82,30 +83,30 @@ internal sealed class ServerLists(int reactors)
     }
 
     /// <summary>The idle server on this reactor that became idle first or last, or null.</summary>
-    internal PooledServer? IdleOn(int reactor, bool first) => first ? _idle[reactor].First : _idle[reactor].Last;
+    internal PooledServer? PeekIdleOn(int reactor, bool oldest) => oldest ? _idle[reactor].First : _idle[reactor].Last;
 
     /// <summary>
     /// An idle server on the client's reactor, or null: the preferred one, or the last one to become idle, unless one
     /// of the few before it has the client's parameters and it has not.
     /// </summary>
-    internal PooledServer? IdleFor(Waiter client)
+    internal PooledServer? FindIdleFor(Waiter client)
     {
         // The lock is held meanwhile, and servers that were idle for long should be able to time out.
-        const int mostCompared = 16;
-        var last = _idle[client.Home].Last;
-        for (var idle = last; client.PreferredServer != 0 && idle is not null; idle = idle.Previous)
+        const int maxCompared = 16;
+        var last = _idle[client.ReactorIndex].Last;
+        for (var idle = last; client.PreferredServerId != 0 && idle is not null; idle = idle.Previous)
         {
-            if (idle.Id == client.PreferredServer)
+            if (idle.Id == client.PreferredServerId)
                 return idle;
         }
 
-        if (last?.Previous is null || client.Parameters is not { } wanted)
+        if (last?.Previous is null || client.Parameters is not { } parameters)
             return last;
 
         var server = last;
-        for (var i = 0; i < mostCompared && server is not null; i++, server = server.Previous)
+        for (var i = 0; i < maxCompared && server is not null; i++, server = server.Previous)
         {
-            if (server.Has(wanted))
+            if (server.MatchesParameters(parameters))
                 return server;
         }
 
@@ -113,19 +114,22 @@ internal sealed class ServerLists(int reactors)
     }
 
     /// <summary>The idle server on any reactor that became idle first or last, or null.</summary>
-    internal PooledServer? IdleEnd(bool first)
+    internal PooledServer? PeekIdle(bool oldest)
     {
         PooledServer? found = null;
         for (var i = 0; i < _idle.Length; i++)
         {
-            if (IdleOn(i, first) is { } end && (found is null || end.IdleNumber < found.IdleNumber == first))
-                found = end;
+            if (
+                PeekIdleOn(i, oldest) is { } candidate
+                && (found is null || candidate.IdleSequence < found.IdleSequence == oldest)
+            )
+                found = candidate;
         }
 
         return found;
     }
 
-    private static bool IsStep(ServerState from, ServerState to) =>
+    private static bool IsValidTransition(ServerState from, ServerState to) =>
         from switch
         {
             ServerState.New => to is ServerState.Active or ServerState.Closed,

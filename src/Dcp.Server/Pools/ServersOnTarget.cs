@@ -6,12 +6,14 @@ namespace Dcp.Server.Pools;
 internal static class ServersOnTarget
 {
     /// <summary>Servers on a target that are in use.</summary>
-    internal static IEnumerable<PooledServer> BusyOn(this PoolState state, Member member) =>
-        state
-            .Servers.Concat(state.Listening)
-            .Where(server => server.State != ServerState.Idle && ReferenceEquals(server.Member, member));
+    internal static IEnumerable<PooledServer> GetBusyServers(this PoolScheduler scheduler, TargetState target) =>
+        scheduler
+            .Servers.Concat(scheduler.Listening)
+            .Where(server => server.State != ServerState.Idle && ReferenceEquals(server.TargetState, target));
 
     /// <summary>The number of servers on a target that are to be moved and still exist.</summary>
-    internal static int CountMoving(this PoolState state, Member from) =>
-        state.Servers.Count(server => ReferenceEquals(server.Member, from) && server.CloseNeeded == PoolReason.Moved);
+    internal static int CountRebalancing(this PoolScheduler scheduler, TargetState from) =>
+        scheduler.Servers.Count(server =>
+            ReferenceEquals(server.TargetState, from) && server.CloseReason == PoolReason.Rebalanced
+        );
 }

@@ -18,7 +18,7 @@ internal sealed partial class ClientSession
     /// The client's server may have prepared statements that no other client may meet: under the client's own names, or
     /// for tables that a rollback removes. Set at the end of the session, before the lease forgets them.
     /// </summary>
-    internal bool SpoilsServer { get; private set; }
+    internal bool TaintsServer { get; private set; }
 
     /// <summary>Ends this client after an error in dcp. Other clients are not affected.</summary>
     internal void FailInternally(Exception exception)
@@ -44,13 +44,13 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>Ends the session because its activity takes too long.</summary>
-    internal void TimeOver(StopRequest stop)
+    internal void OnTimeout(StopRequest stop)
     {
-        if (State == ClientState.Waiting && !stop.IsExplained)
+        if (State == ClientState.Waiting && !stop.HasCause)
         {
-            stop = QueueLimit.Explain(this, stop);
-            if (Pool?.Database is { Outage.Hosts: { } hosts } database)
-                stop = stop.Because(Outage.Error(database.Name, hosts).Message);
+            stop = QueueTimeouts.AddErrorDetail(this, stop);
+            if (Pool?.Database is { Outage.HostErrors: { } hosts } database)
+                stop = stop.WithDetail(Outage.CreateError(database.Name, hosts).Message);
         }
 
         Stop(stop);
@@ -70,14 +70,14 @@ internal sealed partial class ClientSession
             return false;
         CloseReason = error.Message;
         _hasFailed = true;
-        if (Waiter.InLogin && Pool is not null && IsToldAfterPassword(error.SqlState))
+        if (Waiter.IsInLogin && Pool is not null && IsPostAuthError(error.SqlState))
             BackendMessages.WriteAuthenticationOk(Connection);
-        if (ToClient.MayInsert)
+        if (ToClient.CanInsertMessage)
             BackendMessages.WriteErrorResponse(Connection, error);
-        _isTold = ToClient.MayInsert;
+        _isErrorSent = ToClient.CanInsertMessage;
         Host.Log.ClientError(LogName, error.Message);
         if (State == ClientState.Login && Pool is null)
-            Host.Pools.FailedLogins.OfClient(LogName, error);
+            Host.Pools.FailedLogins.RecordClientRejection(LogName, error);
         return false;
     }
 
@@ -85,7 +85,7 @@ internal sealed partial class ClientSession
     /// PostgreSQL reports errors of these classes (database, parameters, privileges) only after the password. An error
     /// before the password means that the server accepts no clients, and a client may then try its next host.
     /// </summary>
-    private static bool IsToldAfterPassword(string sqlState) =>
+    private static bool IsPostAuthError(string sqlState) =>
         sqlState is ['2', '2', ..] or ['3', 'D', ..] or ['4', '2', ..] or ['5', '5', ..];
 
     /// <summary>Ends the session without an error. Returns false, for callers that pass it on.</summary>
@@ -98,7 +98,7 @@ internal sealed partial class ClientSession
     public void Dispose()
     {
         ToServer.Free();
-        _rerun?.Release();
+        _retry?.Release();
         ToClient.Dispose();
     }
 
@@ -108,20 +108,20 @@ internal sealed partial class ClientSession
     /// </summary>
     internal void End()
     {
-        Begin(Activity.None);
+        BeginActivity(Activity.None);
         try
         {
-            GiveServerBack();
+            ReleaseServer();
         }
         catch (Exception exception)
         {
-            // The connection is still closed, and the client's places are freed.
+            // The connection is still closed, and the client's slots are freed.
             FailInternally(exception);
         }
 
-        Reads?.End();
-        Pool?.ClientLeft();
-        Place?.Give();
+        ReadRouter?.End();
+        Pool?.OnClientLeft();
+        Slot?.Release();
         Host.CancelKeys.Remove(this);
         Host.Log.ClientClosed(
             LogName,
@@ -129,29 +129,29 @@ internal sealed partial class ClientSession
             (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalSeconds
         );
         // A client in login waits after each message, so it reads the error before it sends again.
-        if (_isTold && State != ClientState.Login && !HasNoInput)
-            LingeringClose.Close(Connection, State != ClientState.Waiting || WaitingInput.CountRequests(this) is null);
+        if (_isErrorSent && State != ClientState.Login && !HasNoInput)
+            LingeringClose.Close(Connection, State != ClientState.Waiting || PendingInput.CountRequests(this) is null);
         else
             Connection.Close();
-        Host.Left(this);
+        Host.Remove(this);
         Dispose();
     }
 
-    private void GiveServerBack()
+    private void ReleaseServer()
     {
         if (Pool is not null)
         {
             if (HasDisconnected)
-                GivingUp.Note(this);
-            ServerPool.Abandon(Waiter);
+                AbandonmentTracker.RecordAbandoned(this);
+            ServerPool.AbandonWait(Waiter);
         }
 
-        Listening.End(this);
-        SpoilsServer =
-            UsedStatements?.Loans is { IsOpen: true }
+        NotificationRelay.End(this);
+        TaintsServer =
+            ActiveStatements?.Aliases is { HasAny: true }
             || (Mode != PoolMode.Session && Host.Settings.MaxPreparedStatements == 0)
             || ToClient.HasChangedSchema;
         if (Lease.Server is not null)
-            Lease.Return(isLeaving: true);
+            Lease.Return(isDisconnecting: true);
     }
 }

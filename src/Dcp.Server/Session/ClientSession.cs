@@ -1,28 +1,28 @@
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Listen;
-using Dcp.Server.Metrics;
+using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
 /// One client, from accept to close. It lives on one reactor, where all members must be used, except <see cref="Stop"/>
-/// and those that the console reads. The stages of its life are in files of their own: <see cref="Startup"/>,
-/// <see cref="Authenticate"/>, <see cref="Welcome"/> and <see cref="Serve"/>. This type holds what they share, and ends
-/// the session in one place.
+/// and those that the console reads. The stages of its life are in files of their own: <see cref="StartupStage"/>,
+/// <see cref="AuthenticationStage"/>, <see cref="WelcomeStage"/> and <see cref="ClientLoop"/>. This type holds what
+/// they share, and ends the session in one place.
 /// </summary>
 internal sealed partial class ClientSession : IDisposable
 {
     /// <summary>Longest message that PostgreSQL accepts, in bytes.</summary>
-    private const int LongestMessage = 0x3FFFFFFF - 1;
+    private const int MaxMessageLength = 0x3FFFFFFF - 1;
 
     private StopRequest? _stop;
-    private bool _isTold;
-    private StateWatch? _state;
-    private Gearbox? _gears;
-    private Rerun? _rerun;
+    private bool _isErrorSent;
+    private SessionStateTracker? _stateTracker;
+    private RequestPlanner? _planner;
+    private RequestRetry? _retry;
     private Counters? _counters;
 
     /// <summary>A copy of the reference, because a static one is in a cache line of its own.</summary>
@@ -33,12 +33,15 @@ internal sealed partial class ClientSession : IDisposable
         Host = host;
         Connection = connection;
         Signal = new Signal(connection.Reactor);
-        Waiter = new Waiter(Signal) { InLogin = true };
+        Waiter = new Waiter(Signal) { IsInLogin = true };
         Lease = new Lease(this);
         Id = host.Pools.ConnectionIds.Next();
         ConnectedAt = RequestedAt = Reactor.Now;
         ToClient = new ServerRelay(this);
-        ToServer = new ClientRelay(Math.Min(host.Settings.MaxPacketSize, LongestMessage), host.Settings.DisablePqExec);
+        ToServer = new ClientRelay(
+            Math.Min(host.Settings.MaxPacketSize, MaxMessageLength),
+            host.Settings.DisablePqExec
+        );
     }
 
     internal long Id { get; }
@@ -63,7 +66,7 @@ internal sealed partial class ClientSession : IDisposable
 
     internal string UserName => Identity.User;
 
-    internal Membership Membership
+    internal PoolAssignment Assignment
     {
         get;
         set
@@ -71,77 +74,77 @@ internal sealed partial class ClientSession : IDisposable
             field = value;
             _counters = value.Pool?.CountersByReactor[Reactor.Index];
         }
-    } = Membership.None;
+    } = PoolAssignment.None;
 
-    internal Pool? Pool => Membership.Pool;
+    internal Pool? Pool => Assignment.Pool;
 
     /// <summary>
     /// Chooses between the primary and a standby for each request; null if the client does not use standbys.
     /// </summary>
-    internal ReadRoute? Reads { get; set; }
+    internal ReadRouter? ReadRouter { get; set; }
 
     /// <summary>The pool that its present server is from, or the next one.</summary>
-    internal Pool ServerPool => Reads?.Pool ?? Pool!;
+    internal Pool ServerPool => ReadRouter?.Pool ?? Pool!;
 
-    internal PoolMode Mode => Membership.Mode;
+    internal PoolMode Mode => Assignment.Mode;
 
-    internal PoolerSettings? Settings => Membership.Settings;
+    internal PoolerSettings? Settings => Assignment.Settings;
 
-    /// <summary>The client's place under the connection limits; null before it has logged in.</summary>
-    internal ClientPlace? Place { get; set; }
+    /// <summary>The client's slot under the connection limits; null before it has logged in.</summary>
+    internal ClientSlot? Slot { get; set; }
 
     /// <summary>The client's time with a server, if it has one.</summary>
     internal Lease Lease { get; }
 
     /// <summary>The client could be disconnected now without interrupting a transaction.</summary>
-    internal bool HoldsNothing =>
+    internal bool CanDisconnectSafely =>
         State == ClientState.Active
-            ? !Lease.IsInExchange && KeepsServer && Lease.Server is { Replies.IsInSync: true }
-            : !IsBetweenHosts;
+            ? !Lease.IsIntercepting && RetainsServer && Lease.Server is { Replies.IsInSync: true }
+            : !IsMovingTransaction;
 
     /// <summary>
     /// The client is in a transaction that moves from one host to another, and has no server in it at the moment.
     /// </summary>
-    internal bool IsBetweenHosts => Reads is { Moved: not null };
+    internal bool IsMovingTransaction => ReadRouter is { MovedTransaction: not null };
 
     /// <summary>There may be a reason to disconnect the client before its next transaction.</summary>
-    internal bool MayBeSentAway => !Host.Draining.IsEmpty || ToClient.IsMisled;
+    internal bool MayNeedDisconnect => !Host.Draining.IsEmpty || ToClient.SawPrimaryDemoted;
 
     /// <summary>
     /// dcp knows which settings the client has set and reset, because its server is its own or its session state is
-    /// followed.
+    /// tracked.
     /// </summary>
-    internal bool KnowsState => Mode == PoolMode.Session || Membership.State != TransactionState.Ignore;
+    internal bool IsStateKnown => Mode == PoolMode.Session || Assignment.StateMode != SessionStateMode.Ignore;
 
     /// <summary>The client keeps its server after a transaction.</summary>
-    internal bool KeepsServer => Mode == PoolMode.Session || FollowedState is { IsPinned: true };
+    internal bool RetainsServer => Mode == PoolMode.Session || StateTracker is { IsPinned: true };
 
     /// <summary>
     /// Another process could take over the client now: no data is in transit, and no server runs anything for it. A
     /// request that has just arrived whole does not matter, but part of one does.
     /// </summary>
-    internal bool IsReadyToLeave
+    internal bool IsReadyForTransfer
     {
         get
         {
             if (
                 _stop is not null
-                || Lease.IsInExchange
-                || !Host.Pools.CanDepart(Connection)
-                || Connection.Unsent > 0
+                || Lease.IsIntercepting
+                || !Host.Pools.CanTransfer(Connection)
+                || Connection.UnsentBytes > 0
                 || Connection.Error != default
                 || !ToServer.IsBetweenMessages
-                || StartupValues is { AreLost: true }
+                || StartupDefaults is { NeedsRestore: true }
                 || !Channels.IsEmpty
-                || Moving is not null
-                || IsBetweenHosts
+                || Migration is not null
+                || IsMovingTransaction
             )
                 return false;
             return State switch
             {
                 ClientState.Idle => true,
-                ClientState.Waiting => Waiter is { Server: null, Assigned: false, Failure: null },
-                ClientState.Active => Mode == PoolMode.Session && Lease.Server is { IsReadyToLeave: true },
+                ClientState.Waiting => Waiter is { Server: null, IsAssigned: false, Failure: null },
+                ClientState.Active => Mode == PoolMode.Session && Lease.Server is { IsReadyForTransfer: true },
                 _ => false,
             };
         }
@@ -151,14 +154,14 @@ internal sealed partial class ClientSession : IDisposable
     /// All data from and to the client has been passed on. Clients in login and the console's clients do not count, and
     /// are always quiet.
     /// </summary>
-    internal bool IsQuiet =>
+    internal bool IsFlushed =>
         State is ClientState.Login
         || IsConsole
         || (
-            Connection.Unsent == 0
+            Connection.UnsentBytes == 0
             && ToServer.IsBetweenMessages
-            && ToClient.MayInsert
-            && Lease.Server?.Connection?.Unsent is null or 0
+            && ToClient.CanInsertMessage
+            && Lease.Server?.Connection?.UnsentBytes is null or 0
         );
 
     /// <summary>All input of the client has been dealt with.</summary>
@@ -175,24 +178,26 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>All values that dcp knows of the client's session.</summary>
     internal ParameterValues Parameters => Overrides.WithAll(Reported);
 
-    /// <summary>The custom settings that the client has used, as bits of <see cref="CustomNames.BitOf"/>.</summary>
-    internal ulong DefinedNames { get; set; }
+    /// <summary>
+    /// The custom settings that the client has used, as bits of <see cref="CustomSettingNames.GetBit"/>.
+    /// </summary>
+    internal ulong DefinedCustomSettings { get; set; }
 
     /// <summary>The <see cref="LogicalClock"/> when the client chose its role; 0 if it has none.</summary>
     internal long RoleChosenAt { get; set; }
 
-    internal LoginValues AtLogin
+    internal LoginValues LoginValues
     {
         get;
         set
         {
             field = value;
-            StartupValues = value.Overrides.Count == 0 ? null : new StartupValues(value.Overrides, KnowsState);
+            StartupDefaults = value.Overrides.Count == 0 ? null : new StartupDefaults(value.Overrides, IsStateKnown);
         }
     } = LoginValues.None;
 
     /// <summary>The statements that the client has prepared by SQL, on whichever server.</summary>
-    internal PreparedTexts Prepared { get; set; } = PreparedTexts.Empty;
+    internal SqlPreparedStatements SqlPrepared { get; set; } = SqlPreparedStatements.Empty;
 
     /// <summary>
     /// The client's subscription to channels that it listens to without a server of its own; null before its first
@@ -206,61 +211,61 @@ internal sealed partial class ClientSession : IDisposable
     internal ClientRelay ToServer;
 
     /// <summary>
-    /// The client's prepared statements; null before its first request, and if they are not followed.
+    /// The client's prepared statements; null before its first request, and if they are not tracked.
     /// </summary>
     internal StatementRelay? Statements { get; private set; }
 
     /// <summary>
     /// The same; null until the client has prepared a statement, or changed a setting within a transaction.
     /// </summary>
-    internal StatementRelay? UsedStatements { get; set; }
+    internal StatementRelay? ActiveStatements { get; set; }
 
     /// <summary>
-    /// The client's prepared statements, if they are followed: not in session pooling, and not with
+    /// The client's prepared statements, if they are tracked: not in session pooling, and not with
     /// max_prepared_statements = 0.
     /// </summary>
-    internal StatementRelay? FollowedStatements =>
+    internal StatementRelay? TrackedStatements =>
         Mode == PoolMode.Session || Host.Settings.MaxPreparedStatements == 0
             ? null
             : Statements ??= new StatementRelay(this);
 
-    /// <summary>The state that the client leaves in its session; null if it is not followed.</summary>
-    internal StateWatch? FollowedState => _state ?? FollowState();
+    /// <summary>The state that the client leaves in its session; null if it is not tracked.</summary>
+    internal SessionStateTracker? StateTracker => _stateTracker ?? CreateStateTracker();
 
     /// <summary>
     /// A feature waits for the client's next request, whatever that is. If none does, a plain query is relayed without
-    /// asking any. A new feature of this kind adds its question here.
+    /// asking any. A new feature of this kind adds its condition here.
     /// </summary>
-    internal bool AwaitsRequest =>
+    internal bool NeedsRequestInspection =>
         Subscription is not null
-        || StartupValues is { AreLost: true } or { HasPendingReset: true }
-        || UsedStatements is { Loans.View: not StatementViewState.Closed }
-        || (Lease.IsUntried && Pool!.Settings.RunsUnbegun)
-        || Recording is not null
-        || Pool!.RunsAgain;
+        || StartupDefaults is { NeedsRestore: true } or { HasPendingReset: true }
+        || ActiveStatements is { Aliases.ViewState: not StatementViewState.Closed }
+        || (Lease.NeedsLivenessProbe && Pool!.Settings.RetriesUnstarted)
+        || RecordingRetry is not null
+        || Pool!.CanRetry;
 
-    /// <summary>Chooses the gear for each request.</summary>
-    internal Gearbox Gears => _gears ??= new Gearbox(this);
+    /// <summary>Chooses the path for each request.</summary>
+    internal RequestPlanner Planner => _planner ??= new RequestPlanner(this);
 
     /// <summary>The parameters from the client's startup packet; null if there were none.</summary>
-    internal StartupValues? StartupValues { get; private set; }
+    internal StartupDefaults? StartupDefaults { get; private set; }
 
     /// <summary>Runs requests again; null before the first one that may need it.</summary>
-    internal Rerun? Rerun => _rerun;
+    internal RequestRetry? Retry => _retry;
 
-    /// <summary>Creates <see cref="Rerun"/> if needed.</summary>
-    internal Rerun MakeRerun() => _rerun ??= new Rerun(this);
+    /// <summary>Creates <see cref="Retry"/> if needed.</summary>
+    internal RequestRetry EnsureRetry() => _retry ??= new RequestRetry(this);
 
     /// <summary>The client's whole session, on its way to the next server; null if a server has it.</summary>
-    internal SessionMove? Moving { get; set; }
+    internal SessionMigration? Migration { get; set; }
 
     /// <summary>A server that is to be closed, but whose session cannot be moved.</summary>
-    internal ServerConnection? UnmovableServer { get; set; }
+    internal ServerConnection? UnmigratableServer { get; set; }
 
     /// <summary>
-    /// <see cref="Rerun"/> while it has all requests of the present transaction, which may run again; otherwise null.
+    /// <see cref="Retry"/> while it has all requests of the present transaction, which may run again; otherwise null.
     /// </summary>
-    internal Rerun? Recording { get; set; }
+    internal RequestRetry? RecordingRetry { get; set; }
 
     internal ServerRelay ToClient { get; }
 
@@ -271,7 +276,7 @@ internal sealed partial class ClientSession : IDisposable
         set
         {
             field = value;
-            ToClient.ClientId = (int)(value.Value >> 32);
+            ToClient.ClientProcessId = (int)(value.Value >> 32);
         }
     } = CancelKey.None;
 
@@ -283,7 +288,9 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>The counters of the session's pool on this reactor.</summary>
     internal Counters Counters => _counters!;
 
-    /// <summary>The client's present activity, which may have a <see cref="TimeLimit"/>, and its beginning.</summary>
+    /// <summary>
+    /// The client's present activity, which may have a <see cref="ClientTimeouts"/>, and its beginning.
+    /// </summary>
     internal Activity Activity { get; private set; }
 
     internal long ActiveSince { get; private set; }
@@ -299,29 +306,33 @@ internal sealed partial class ClientSession : IDisposable
     {
         get
         {
-            var from = Addresses.Text(Connection.RemoteEndPoint, Connection.PeerProcessId, Host.Settings.ListenPort);
-            return $"C-0x{Id:x}: {DatabaseName}/{UserName}@{from}";
+            var address = AddressFormatter.Format(
+                Connection.RemoteEndPoint,
+                Connection.PeerProcessId,
+                Host.Settings.ListenPort
+            );
+            return $"C-0x{Id:x}: {DatabaseName}/{UserName}@{address}";
         }
     }
 
     /// <summary>Runs the session from startup to the end.</summary>
-    /// <param name="entryOf">Returns the entry for a database, at an address that entries have of their own; null where
-    /// clients ask for entries by name.</param>
-    internal async Task RunAsync(Func<string, string?>? entryOf)
+    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
+    /// where clients ask for entries by name.</param>
+    internal async Task RunAsync(Func<string, string?>? resolveEntry)
     {
         Connection.Owner = Signal;
-        Begin(Activity.Login);
-        var isWelcome = false;
+        BeginActivity(Activity.Login);
+        var isLoggedIn = false;
         try
         {
-            if (await Startup.RunAsync(this, entryOf) && await Authenticate.RunAsync(this))
+            if (await StartupStage.RunAsync(this, resolveEntry) && await AuthenticationStage.RunAsync(this))
             {
                 if (IsConsole)
                     await Host.Console.RunAsync(this);
-                else if (Identity.Replication.IsWanted)
-                    await Replicate.RunAsync(this);
+                else if (Identity.Replication.IsEnabled)
+                    await ReplicationRelay.RunAsync(this);
                 else
-                    isWelcome = await Welcome.RunAsync(this);
+                    isLoggedIn = await WelcomeStage.RunAsync(this);
             }
         }
         catch (Exception exception)
@@ -329,59 +340,59 @@ internal sealed partial class ClientSession : IDisposable
             FailInternally(exception);
         }
 
-        if (isWelcome && Host.Log.IsVerbose)
+        if (isLoggedIn && Host.Log.IsVerbose)
             Host.Log.ClientLoggedIn(LogName, (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalMilliseconds);
-        if (isWelcome)
-            Serve.Begin(this);
+        if (isLoggedIn)
+            ClientLoop.Start(this);
         else
             End();
     }
 
     /// <summary>Continues a session that began in another process.</summary>
-    /// <param name="learns">The client's parameters are not known yet, unless it has a server.</param>
-    internal void Resume(ServerConnection? server, bool learns)
+    /// <param name="needsParameters">The client's parameters are not known yet, unless it has a server.</param>
+    internal void Resume(ServerConnection? server, bool needsParameters)
     {
         Connection.Owner = Signal;
-        if (server is { Startup: not null })
+        if (server is { DedicatedStartup: not null })
         {
-            _ = Replicate.ResumeAsync(this, server);
+            _ = ReplicationRelay.ResumeAsync(this, server);
             return;
         }
 
         if (server is not null)
-            Serve.BeginWith(this, server);
-        if (learns && server is null)
-            _ = Welcome.ResumeAsync(this);
+            ClientLoop.AttachServer(this, server);
+        if (needsParameters && server is null)
+            _ = WelcomeStage.ResumeAsync(this);
         else
-            Serve.Begin(this);
+            ClientLoop.Start(this);
     }
 
     internal bool IsConsole => Identity.IsConsole;
 
     /// <summary>
-    /// Called when a cancel request arrives, for a waiting console command or a <see cref="Prelude"/>.
+    /// Called when a cancel request arrives, for a waiting console command or a <see cref="PrependedSync"/>.
     /// </summary>
-    internal Action? Canceled { get; set; }
+    internal Action? CancelCallback { get; set; }
 
-    /// <summary>Notes that the client has used a setting. A custom one stays defined for it from then on.</summary>
-    internal void Uses(string setting)
+    /// <summary>Records that the client has used a setting. A custom one stays defined for it from then on.</summary>
+    internal void RecordSettingUse(string setting)
     {
         if (SettingNames.IsCustom(setting))
-            DefinedNames |= Pool!.Database.Effects.Custom.BitOf(setting);
+            DefinedCustomSettings |= Pool!.Database.Schema.CustomSettings.GetBit(setting);
     }
 
-    /// <summary>Notes what the client does from now on, for its time limit.</summary>
-    internal void Begin(Activity activity) => (Activity, ActiveSince) = (activity, Reactor.Now);
+    /// <summary>Records what the client does from now on, for its time limit.</summary>
+    internal void BeginActivity(Activity activity) => (Activity, ActiveSince) = (activity, Reactor.Now);
 
     /// <summary>Waits for the next event. False if the session has ended; the reason is then set.</summary>
-    internal async ValueTask<bool> PauseAsync()
+    internal async ValueTask<bool> WaitForEventAsync()
     {
         await Signal.WaitAsync();
-        return !IsOver();
+        return !TryFinish();
     }
 
     /// <summary>The session was stopped, or the client has disconnected. Sets the reason.</summary>
-    internal bool IsOver()
+    internal bool TryFinish()
     {
         if (_stop is { } stop)
         {
@@ -397,8 +408,8 @@ internal sealed partial class ClientSession : IDisposable
         return true;
     }
 
-    private StateWatch? FollowState() =>
-        Mode == PoolMode.Session || Membership.State == TransactionState.Ignore
+    private SessionStateTracker? CreateStateTracker() =>
+        Mode == PoolMode.Session || Assignment.StateMode == SessionStateMode.Ignore
             ? null
-            : _state = new StateWatch(this, Membership.State);
+            : _stateTracker = new SessionStateTracker(this, Assignment.StateMode);
 }

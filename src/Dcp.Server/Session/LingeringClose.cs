@@ -10,18 +10,18 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class LingeringClose : IConnectionOwner
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_quietPeriod = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     private readonly Connection _connection;
-    private readonly ReactorTimer _limit;
-    private ReactorTimer? _look;
-    private bool _hasHeard;
+    private readonly ReactorTimer _timeoutTimer;
+    private ReactorTimer? _quietTimer;
+    private bool _hasReceivedData;
 
     private LingeringClose(Connection connection)
     {
         _connection = connection;
-        _limit = connection.Reactor.Schedule(s_limit, End);
+        _timeoutTimer = connection.Reactor.Schedule(s_timeout, End);
         connection.Owner = this;
     }
 
@@ -36,29 +36,29 @@ internal sealed class LingeringClose : IConnectionOwner
             return;
         }
 
-        LingeringClose farewell = new(connection);
+        LingeringClose closer = new(connection);
         if (isSending)
-            farewell.Listen();
+            closer.WaitForQuiet();
         else
             connection.ShutdownOutput();
-        farewell.OnActivity(connection);
+        closer.OnActivity(connection);
     }
 
     public void OnActivity(Connection connection)
     {
-        _hasHeard |= !connection.Input.IsEmpty;
+        _hasReceivedData |= !connection.Input.IsEmpty;
         connection.Consume(connection.Input.Length);
         if (!connection.IsAlive)
             End();
     }
 
-    private void Listen()
+    private void WaitForQuiet()
     {
-        _hasHeard = false;
-        _look = _connection.Reactor.Schedule(s_pause, () =>
+        _hasReceivedData = false;
+        _quietTimer = _connection.Reactor.Schedule(s_quietPeriod, () =>
         {
-            if (_hasHeard)
-                Listen();
+            if (_hasReceivedData)
+                WaitForQuiet();
             else
                 _connection.ShutdownOutput();
         });
@@ -66,8 +66,8 @@ internal sealed class LingeringClose : IConnectionOwner
 
     private void End()
     {
-        _look?.Cancel();
-        _limit.Cancel();
+        _quietTimer?.Cancel();
+        _timeoutTimer.Cancel();
         _connection.Close();
     }
 }

@@ -1,10 +1,11 @@
 using System.Net;
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Listen;
-using Dcp.Server.Metrics;
+using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
-using Dcp.Server.Statements;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.QueryStats;
+using Dcp.Server.Telemetry;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Session;
@@ -16,35 +17,35 @@ namespace Dcp.Server.Session;
 internal sealed class SessionHost
 {
     private readonly SessionSet[] _sets;
-    private readonly WelcomeMessages[] _welcomes;
-    private static readonly StopRequest s_demoted = StopRequest.Closing("the database has become a standby");
+    private readonly WelcomeMessages[] _welcomeMessages;
+    private static readonly StopRequest s_demoted = StopRequest.ServerClosing("the database has become a standby");
 
-    private readonly List<(Connection Connection, Func<string, string?>? EntryOf)>[] _held;
-    private int _clients;
+    private readonly List<(Connection Connection, Func<string, string?>? EntryOf)>[] _heldConnections;
+    private int _clientCount;
 
     internal SessionHost(
-        Catalog catalog,
+        DatabaseRegistry registry,
         PoolSet pools,
         PoolerLog log,
         IConsole console,
         IReadOnlyList<Reactor> reactors
     )
     {
-        Catalog = catalog;
+        Registry = registry;
         Pools = pools;
         Log = log;
         Console = console;
         Reactors = reactors;
-        Listening = new ListenHubs(reactors);
+        ListenHubs = new ListenHubs(reactors);
         LoginPenalty = new LoginPenalty(reactors[0].Clock);
-        CancelKeys = new CancelKeys(() => catalog.Settings.PeerId);
+        CancelKeys = new CancelKeys(() => registry.Settings.PeerId);
         _sets = [.. reactors.Select(reactor => new SessionSet(reactor))];
-        _held = [.. reactors.Select(_ => new List<(Connection, Func<string, string?>?)>())];
-        _welcomes = [.. reactors.Select(_ => new WelcomeMessages())];
-        _costs = new StatementCosts?[reactors.Count];
+        _heldConnections = [.. reactors.Select(_ => new List<(Connection, Func<string, string?>?)>())];
+        _welcomeMessages = [.. reactors.Select(_ => new WelcomeMessages())];
+        _queryStats = new QueryStatsTable?[reactors.Count];
     }
 
-    internal Catalog Catalog { get; }
+    internal DatabaseRegistry Registry { get; }
 
     internal PoolSet Pools { get; }
 
@@ -55,33 +56,35 @@ internal sealed class SessionHost
     internal IReadOnlyList<Reactor> Reactors { get; }
 
     /// <summary>The connections that listen to notifications for clients.</summary>
-    internal ListenHubs Listening { get; }
+    internal ListenHubs ListenHubs { get; }
 
     /// <summary>The prepared statements of all clients.</summary>
     internal StatementTable Statements { get; } = new();
 
-    internal Questions Questions { get; } = new();
+    internal StateProbeCache StateProbes { get; } = new();
 
     /// <summary>The statements that took most time on this reactor. Only there.</summary>
-    internal StatementCosts CostsOn(Reactor reactor) => _costs[reactor.Index] ??= new StatementCosts(reactor);
+    internal QueryStatsTable GetQueryStats(Reactor reactor) =>
+        _queryStats[reactor.Index] ??= new QueryStatsTable(reactor);
 
-    private readonly StatementCosts?[] _costs;
+    private readonly QueryStatsTable?[] _queryStats;
 
     /// <summary>Calls of statements that wait to be sent to a receiver of traces.</summary>
     internal SpanQueue Spans { get; } = new();
 
     /// <summary>Made on first use, as it is large and few clients share a name.</summary>
-    internal SharedWrites SharedWrites => LazyInitializer.EnsureInitialized(ref field, () => new SharedWrites());
+    internal SharedWriteTimes SharedWriteTimes =>
+        LazyInitializer.EnsureInitialized(ref field, () => new SharedWriteTimes());
 
     /// <summary>The encoded parameters for new clients on this reactor. Only there.</summary>
-    internal WelcomeMessages WelcomeOn(Reactor reactor) => _welcomes[reactor.Index];
+    internal WelcomeMessages GetWelcomeMessages(Reactor reactor) => _welcomeMessages[reactor.Index];
 
-    internal DrainedAddresses Draining { get; } = new();
+    internal DrainingAddresses Draining { get; } = new();
 
     internal CancelKeys CancelKeys { get; }
 
     /// <summary>Login data that clients share: salts, and derived keys.</summary>
-    internal FrontendLoginOptions Logins
+    internal FrontendLoginOptions LoginOptions
     {
         get
         {
@@ -99,74 +102,74 @@ internal sealed class SessionHost
 
     internal LoginPenalty LoginPenalty { get; }
 
-    internal Administrators Administrators { get; } = new();
+    internal AdminLoginReserve AdminReserve { get; } = new();
 
     /// <summary>The last secret from auth_query was a SCRAM one. Any thread.</summary>
-    internal bool IsToldScram
+    internal bool LastSecretWasScram
     {
-        get => Volatile.Read(ref _isToldScram);
-        set => Volatile.Write(ref _isToldScram, value);
+        get => Volatile.Read(ref _lastSecretWasScram);
+        set => Volatile.Write(ref _lastSecretWasScram, value);
     }
 
-    private bool _isToldScram;
+    private bool _lastSecretWasScram;
 
-    internal PoolerSettings Settings => Catalog.Settings;
+    internal PoolerSettings Settings => Registry.Settings;
 
     /// <summary>The TLS settings for clients. A reload replaces them.</summary>
     internal ClientTls Tls { get; set; } = new(null, false);
 
     /// <summary>The number of connected clients, including those in login.</summary>
-    internal int Clients => Volatile.Read(ref _clients);
+    internal int ClientCount => Volatile.Read(ref _clientCount);
 
     /// <summary>
     /// Set when clients no longer get a server. A client that asks for one is disconnected with this error.
     /// </summary>
-    internal StopRequest? RefusingServers { get; private set; }
+    internal StopRequest? ShutdownRequest { get; private set; }
 
     /// <summary>The reason why a load balancer should send no clients, apart from a shutdown; null for none.</summary>
-    internal string? WhyNotReady =>
+    internal string? NotReadyReason =>
         !Draining.IsEmpty ? "draining"
-        : Catalog.Config is { HasNoUsers: true, Frontends.Count: 0 } ? "no user can log in"
-        : PeerGroup is { IsUnknown: true } ? "peer_dns_name does not list this dcp yet"
+        : Registry.Config is { HasNoUsers: true, Frontends.Count: 0 } ? "no user can log in"
+        : PeerGroup is { IsUnlisted: true } ? "peer_dns_name does not list this dcp yet"
         : null;
 
     /// <summary>The process is shutting down, and only the console accepts new clients. Any thread.</summary>
-    internal bool IsEnding
+    internal bool IsShuttingDown
     {
-        get => Volatile.Read(ref _isEnding);
-        set => Volatile.Write(ref _isEnding, value);
+        get => Volatile.Read(ref _isShuttingDown);
+        set => Volatile.Write(ref _isShuttingDown, value);
     }
 
-    private bool _isEnding;
+    private bool _isShuttingDown;
 
     /// <summary>Receives clients while another process takes them over; null if none does. Any thread.</summary>
-    internal IDeparture? Departure
+    internal ITakeoverSender? TakeoverSender
     {
-        get => Volatile.Read(ref _departure);
-        set => Volatile.Write(ref _departure, value);
+        get => Volatile.Read(ref _takeoverSender);
+        set => Volatile.Write(ref _takeoverSender, value);
     }
 
-    private IDeparture? _departure;
+    private ITakeoverSender? _takeoverSender;
 
     /// <summary>
     /// Passes on cancel requests for unknown clients, by process id and secret, to the process that this one is taking
     /// over from. True if that process still has clients. Any thread.
     /// </summary>
-    internal Func<int, byte[], bool>? CancelAtPredecessor { get; set; }
+    internal Func<int, byte[], bool>? CancelInOldProcess { get; set; }
 
     /// <summary>SUSPEND is in effect: dcp reads nothing from clients or servers. Any thread.</summary>
     internal bool IsSuspended => Volatile.Read(ref _suspender) is not null;
 
     private ClientSession? _suspender;
 
-    internal void Suspend(ClientSession by) => Volatile.Write(ref _suspender, by);
+    internal void Suspend(ClientSession admin) => Volatile.Write(ref _suspender, admin);
 
     /// <summary>Ends SUSPEND, if it is in effect.</summary>
     internal void Resume()
     {
         if (Interlocked.Exchange(ref _suspender, null) is null)
             return;
-        ReleaseHeld();
+        AcceptHeldConnections();
         foreach (var (reactor, set) in Reactors.Zip(_sets))
         {
             reactor.Post(() =>
@@ -178,7 +181,7 @@ internal sealed class SessionHost
     }
 
     /// <summary>Ends SUSPEND if the client that issued it has disconnected.</summary>
-    internal void ResumeFrom(ClientSession session)
+    internal void ResumeIfSuspendedBy(ClientSession session)
     {
         if (!ReferenceEquals(Volatile.Read(ref _suspender), session))
             return;
@@ -187,7 +190,7 @@ internal sealed class SessionHost
     }
 
     /// <summary>Cancel requests for clients of other processes.</summary>
-    internal PeerCancels Peers { get; } = new();
+    internal PeerCancelForwarder PeerCancels { get; } = new();
 
     /// <summary>The peers of peer_dns_name; null without that setting.</summary>
     internal PeerGroup? PeerGroup { get; set; }
@@ -196,57 +199,58 @@ internal sealed class SessionHost
     /// Asks the other nodes to cancel the query of the client with this process id and secret. True if one of them has
     /// done so. Null without a cluster or peer_dns_name.
     /// </summary>
-    internal Func<int, byte[], Task<bool>>? CancelElsewhere { get; set; }
+    internal Func<int, byte[], Task<bool>>? CancelOnOtherNodes { get; set; }
 
     /// <summary>Disconnects clients that wait for a server, and from now on those that ask for one.</summary>
-    internal void RefuseServers(StopRequest request)
+    internal void StopAssigningServers(StopRequest request)
     {
-        RefusingServers = request;
+        ShutdownRequest = request;
         Stop(request, session => session.State == ClientState.Waiting);
     }
 
     /// <summary>The reason to disconnect a client before its next transaction; null if it may stay.</summary>
-    internal StopRequest? SendingAwayOf(ClientSession session) =>
-        !Draining.IsEmpty && Draining.Covers(session.Connection.LocalEndPoint) ? StopRequest.AddressLeaves
-        : session.ToClient.IsMisled ? s_demoted
+    internal StopRequest? GetDisconnectReason(ClientSession session) =>
+        !Draining.IsEmpty && Draining.Contains(session.Connection.LocalEndPoint) ? StopRequest.AddressMoving
+        : session.ToClient.SawPrimaryDemoted ? s_demoted
         : null;
 
     /// <summary>
     /// The client can be disconnected now without interrupting a transaction. A replication client's stream never ends
     /// by itself, and continues on a new connection.
     /// </summary>
-    internal static bool MayCut(ClientSession session) => session.HoldsNothing || session.Identity.Replication.IsWanted;
+    internal static bool CanDisconnect(ClientSession session) =>
+        session.CanDisconnectSafely || session.Identity.Replication.IsEnabled;
 
     /// <summary>
     /// Disconnects clients of this address: those that hold no server, or all of them. Returns how many are left.
     /// </summary>
-    internal async Task<int> DrainAsync(IPAddress address, bool all)
+    internal async Task<int> DrainAsync(IPAddress address, bool force)
     {
-        var left = await CollectAsync(session =>
+        var matches = await CollectAsync(session =>
         {
-            if (session.IsConsole || !DrainedAddresses.IsAt(session.Connection.LocalEndPoint, address))
+            if (session.IsConsole || !DrainingAddresses.Matches(session.Connection.LocalEndPoint, address))
                 return false;
-            if (all || MayCut(session))
-                session.Stop(StopRequest.AddressLeaves);
+            if (force || CanDisconnect(session))
+                session.Stop(StopRequest.AddressMoving);
             return true;
         });
-        return left.Count(isLeft => isLeft);
+        return matches.Count(isMatch => isMatch);
     }
 
     /// <summary>
     /// Accepts clients that had to wait while an address was drained or dcp was suspended. Clients of an address that
     /// is being removed are disconnected with an error.
     /// </summary>
-    internal void ReleaseHeld()
+    internal void AcceptHeldConnections()
     {
         foreach (var reactor in Reactors)
         {
             reactor.Post(() =>
             {
-                var held = _held[reactor.Index];
-                _held[reactor.Index] = [];
-                foreach (var (connection, entryOf) in held)
-                    Accept(connection, entryOf);
+                var held = _heldConnections[reactor.Index];
+                _heldConnections[reactor.Index] = [];
+                foreach (var (connection, resolveEntry) in held)
+                    Accept(connection, resolveEntry);
             });
         }
     }
@@ -254,23 +258,23 @@ internal sealed class SessionHost
     /// <summary>Begins the session of a new client. On its reactor.</summary>
     internal void Accept(Connection connection) => Accept(connection, null);
 
-    /// <param name="entryOf">Returns the entry for a database, at an address that entries have of their own; null where
-    /// clients ask for entries by name.</param>
+    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
+    /// where clients ask for entries by name.</param>
     /// <inheritdoc cref="Accept(Connection)"/>
-    internal void Accept(Connection connection, Func<string, string?>? entryOf)
+    internal void Accept(Connection connection, Func<string, string?>? resolveEntry)
     {
-        if (IsSuspended || (!Draining.IsEmpty && Draining.HoldsNew(connection.LocalEndPoint)))
+        if (IsSuspended || (!Draining.IsEmpty && Draining.ShouldHoldNewClients(connection.LocalEndPoint)))
         {
-            _held[connection.Reactor.Index].Add((connection, entryOf));
+            _heldConnections[connection.Reactor.Index].Add((connection, resolveEntry));
             return;
         }
 
         ClientSession session = new(this, connection);
-        Interlocked.Increment(ref _clients);
+        Interlocked.Increment(ref _clientCount);
         _sets[connection.Reactor.Index].Add(session);
-        if (SendingAwayOf(session) is { } request)
+        if (GetDisconnectReason(session) is { } request)
             session.Stop(request);
-        _ = session.RunAsync(entryOf);
+        _ = session.RunAsync(resolveEntry);
     }
 
     /// <summary>
@@ -279,7 +283,7 @@ internal sealed class SessionHost
     /// </summary>
     internal ClientSession Adopt(Connection connection, TimeSpan age)
     {
-        Interlocked.Increment(ref _clients);
+        Interlocked.Increment(ref _clientCount);
         ClientSession session = new(this, connection)
         {
             ConnectedAt = connection.Reactor.Now - connection.Reactor.ToTicks(age),
@@ -288,15 +292,15 @@ internal sealed class SessionHost
         return session;
     }
 
-    /// <summary>Wakes the sessions that can be handed over to <see cref="Departure"/>.</summary>
-    internal void CallForDeparture()
+    /// <summary>Wakes the sessions that can be handed over to <see cref="TakeoverSender"/>.</summary>
+    internal void WakeTransferableSessions()
     {
         foreach (var (reactor, set) in Reactors.Zip(_sets))
         {
             reactor.Post(() =>
-                set.Each(session =>
+                set.ForEach(session =>
                 {
-                    if (session.IsReadyToLeave)
+                    if (session.IsReadyForTransfer)
                         session.Signal.Set();
                 })
             );
@@ -304,10 +308,10 @@ internal sealed class SessionHost
     }
 
     /// <summary>Removes a session that has ended. On its reactor.</summary>
-    internal void Left(ClientSession session)
+    internal void Remove(ClientSession session)
     {
         _sets[session.Reactor.Index].Remove(session);
-        Interlocked.Decrement(ref _clients);
+        Interlocked.Decrement(ref _clientCount);
     }
 
     /// <summary>Reads a value from every session, on the session's own reactor.</summary>
@@ -336,23 +340,23 @@ internal sealed class SessionHost
     }
 
     /// <summary>Applies changed time limits to connected clients.</summary>
-    internal void ChangeLimits()
+    internal void ReconfigureSessions()
     {
         foreach (var (reactor, set) in Reactors.Zip(_sets))
         {
-            reactor.Post(() => set.Each(LimitChange.Apply));
+            reactor.Post(() => set.ForEach(SessionReconfiguration.Apply));
         }
     }
 
-    /// <summary>Ends the sessions that <paramref name="which"/> selects.</summary>
-    internal void Stop(StopRequest request, Func<ClientSession, bool> which)
+    /// <summary>Ends the sessions that <paramref name="predicate"/> selects.</summary>
+    internal void Stop(StopRequest request, Func<ClientSession, bool> predicate)
     {
         foreach (var (reactor, set) in Reactors.Zip(_sets))
         {
             reactor.Post(() =>
-                set.Each(session =>
+                set.ForEach(session =>
                 {
-                    if (which(session))
+                    if (predicate(session))
                         session.Stop(request);
                 })
             );

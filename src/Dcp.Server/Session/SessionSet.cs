@@ -9,9 +9,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class SessionSet(Reactor reactor)
 {
-    internal static readonly TimeSpan BeatTime = TimeSpan.FromMilliseconds(200);
+    internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly StopRequest s_failed = new(
+    private static readonly StopRequest s_internalError = new(
         "internal error",
         ErrorFields.Fatal(SqlState.InternalError, "internal error")
     );
@@ -25,32 +25,32 @@ internal sealed class SessionSet(Reactor reactor)
     {
         _sessions.Add(session);
         if (_heartbeat is not { IsPending: true })
-            _heartbeat = reactor.Schedule(BeatTime, Beat);
+            _heartbeat = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
     }
 
     internal void Remove(ClientSession session) => _sessions.Remove(session);
 
     /// <summary>Runs an action for each session. If it fails for one, only that session ends.</summary>
-    internal void Each(Action<ClientSession> deed)
+    internal void ForEach(Action<ClientSession> action)
     {
         foreach (var session in _sessions)
         {
             try
             {
-                deed(session);
+                action(session);
             }
             catch (Exception exception)
             {
                 session.Host.Log.InternalError(exception, session.LogName);
-                session.Stop(s_failed);
+                session.Stop(s_internalError);
             }
         }
     }
 
-    private void Beat()
+    private void OnHeartbeat()
     {
-        Each(SessionCare.Look);
+        ForEach(SessionHeartbeat.Run);
         if (_sessions.Count > 0)
-            _heartbeat = reactor.Schedule(BeatTime, Beat);
+            _heartbeat = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
     }
 }

@@ -25,16 +25,16 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
     );
     internal static readonly StopRequest QueryTimeout = Fatal(SqlState.QueryCanceled, "query timeout");
     internal static readonly StopRequest ServerShutdown = Fatal(SqlState.AdminShutdown, "server shutting down");
-    internal static readonly StopRequest AddressLeaves = Fatal(
+    internal static readonly StopRequest AddressMoving = Fatal(
         SqlState.AdminShutdown,
         "the virtual IP address is moving to another node"
     );
     internal static readonly StopRequest SuspendTimeout = Fatal(SqlState.AdminShutdown, "suspend_timeout");
-    internal static readonly StopRequest LifetimeOver = Fatal(SqlState.AdminShutdown, "client_lifetime: connect again");
-    internal static readonly StopRequest ToReconnect = Fatal(
+    internal static readonly StopRequest LifetimeExpired = Fatal(
         SqlState.AdminShutdown,
-        "RECONNECT_CLIENTS: connect again"
+        "client_lifetime: connect again"
     );
+    internal static readonly StopRequest Reconnect = Fatal(SqlState.AdminShutdown, "RECONNECT_CLIENTS: connect again");
     internal static readonly StopRequest Killed = Fatal(SqlState.AdminShutdown, "admin forced disconnect");
     internal static readonly StopRequest Terminated = Fatal(
         SqlState.AdminShutdown,
@@ -43,15 +43,19 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
     internal static readonly StopRequest DatabaseRemoved = Fatal(SqlState.AdminShutdown, "database removed");
 
     /// <summary>The client's server is to be closed, and the client cannot continue without it.</summary>
-    internal static StopRequest Closing(string reason) => Fatal(SqlState.AdminShutdown, reason);
+    internal static StopRequest ServerClosing(string reason) => Fatal(SqlState.AdminShutdown, reason);
 
     /// <summary>The error is the cause itself, and needs no detail.</summary>
-    internal bool IsExplained { get; private init; }
+    internal bool HasCause { get; private init; }
 
-    internal static StopRequest Of(PoolError cause) => Fatal(cause.SqlState, cause.Message) with { IsExplained = true };
+    internal static StopRequest FromError(PoolError cause) =>
+        Fatal(cause.SqlState, cause.Message) with
+        {
+            HasCause = true,
+        };
 
     /// <summary>Adds the cause as a detail for people.</summary>
-    internal StopRequest Because(string cause) =>
+    internal StopRequest WithDetail(string cause) =>
         Error is null ? this : this with { Error = ErrorFields.Create("FATAL", Error.SqlState, Error.Message, cause) };
 
     /// <summary>The client would otherwise miss notifications without knowing.</summary>

@@ -24,7 +24,7 @@ internal sealed class ChannelSet
     /// <summary>The set certainly has no channels.</summary>
     internal bool IsEmpty => ReferenceEquals(this, Empty);
 
-    internal static ChannelSet Of(IEnumerable<string> names)
+    internal static ChannelSet From(IEnumerable<string> names)
     {
         SortedSet<string> set = new(names, StringComparer.Ordinal);
         return set.Count == 0 ? Empty : new ChannelSet(set);
@@ -36,30 +36,30 @@ internal sealed class ChannelSet
         ReferenceEquals(this, other)
         || (!ReferenceEquals(this, Unknown) && !ReferenceEquals(other, Unknown) && _names.SetEquals(other._names));
 
-    internal ChannelSet Without(ChannelSet other) => Of(_names.Where(name => !other.Contains(name)));
+    internal ChannelSet Without(ChannelSet other) => From(_names.Where(name => !other.Contains(name)));
 
-    internal ChannelSet With(ChannelSet other) => other.Count == 0 ? this : Of(_names.Concat(other._names));
+    internal ChannelSet With(ChannelSet other) => other.Count == 0 ? this : From(_names.Concat(other._names));
 
     /// <summary>
-    /// The SQL that changes the channels of a session to <paramref name="wanted"/>. Empty if they are equal.
+    /// The SQL that changes the channels of a session to <paramref name="desired"/>. Empty if they are equal.
     /// </summary>
-    internal string ChangeTo(ChannelSet wanted)
+    internal string GetSyncSql(ChannelSet desired)
     {
-        if (Matches(wanted))
+        if (Matches(desired))
             return "";
         if (ReferenceEquals(this, Unknown))
-            return "UNLISTEN *;" + Empty.Changes(wanted);
-        return wanted.IsEmpty ? "UNLISTEN *" : Changes(wanted);
+            return "UNLISTEN *;" + Empty.GetDiffSql(desired);
+        return desired.IsEmpty ? "UNLISTEN *" : GetDiffSql(desired);
     }
 
-    /// <summary>Like <see cref="ChangeTo"/>, but leaves channels alone that are in neither set.</summary>
-    internal string Changes(ChannelSet wanted)
+    /// <summary>Like <see cref="GetSyncSql"/>, but leaves channels alone that are in neither set.</summary>
+    internal string GetDiffSql(ChannelSet desired)
     {
         StringBuilder sql = new();
-        foreach (var name in Without(wanted)._names)
-            sql.Append("UNLISTEN ").Append(Quote.Name(name)).Append(';');
-        foreach (var name in wanted.Without(this)._names)
-            sql.Append("LISTEN ").Append(Quote.Name(name)).Append(';');
+        foreach (var name in Without(desired)._names)
+            sql.Append("UNLISTEN ").Append(Quote.Identifier(name)).Append(';');
+        foreach (var name in desired.Without(this)._names)
+            sql.Append("LISTEN ").Append(Quote.Identifier(name)).Append(';');
         return sql.ToString();
     }
 }

@@ -33,6 +33,6 @@ internal static class LargeObjects
     ];
 
     /// <param name="body">The body of a function call message, as on the wire.</param>
-    internal static bool IsCalled(ReadOnlySpan<byte> body) =>
+    internal static bool IsLargeObjectCall(ReadOnlySpan<byte> body) =>
         body.Length >= sizeof(int) && s_functions.Contains(BinaryPrimitives.ReadInt32BigEndian(body));
 }

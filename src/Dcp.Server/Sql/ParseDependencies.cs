@@ -11,10 +11,10 @@ internal enum ParseDependencies : byte
     /// <summary>The client's encoding, because the text is not ASCII.</summary>
     Encoding = 1 << 0,
 
-    /// <summary><see cref="SettingNames.OfNulls"/>, because the text may compare a value with NULL.</summary>
+    /// <summary><see cref="SettingNames.NullSettings"/>, because the text may compare a value with NULL.</summary>
     Nulls = 1 << 1,
 
-    /// <summary><see cref="SettingNames.OfLiterals"/>, because the text has a string constant.</summary>
+    /// <summary><see cref="SettingNames.LiteralSettings"/>, because the text has a string constant.</summary>
     Literals = 1 << 2,
 
     /// <summary>The time, because a constant may contain 'now', 'today' or a similar word.</summary>
@@ -28,25 +28,25 @@ internal enum ParseDependencies : byte
 internal static class ParseDependencyScan
 {
     /// <param name="sql">The part of a Parse's body after the name.</param>
-    internal static ParseDependencies Of(ReadOnlySpan<byte> sql, SqlRules rules)
+    internal static ParseDependencies Find(ReadOnlySpan<byte> sql, LexerRules rules)
     {
         var text = sql.IndexOf((byte)0) is >= 0 and var end ? sql[..end] : sql;
         var found = Ascii.IsValid(text) ? ParseDependencies.None : ParseDependencies.Encoding;
-        SqlReader reader = new(text, rules);
-        for (var isTest = false; reader.Read(); isTest = reader.Is("is"u8) || reader.Is("not"u8))
+        SqlLexer lexer = new(text, rules);
+        for (var isNullTest = false; lexer.Read(); isNullTest = lexer.Is("is"u8) || lexer.Is("not"u8))
         {
-            if (reader.Is("null"u8) && !isTest)
+            if (lexer.Is("null"u8) && !isNullTest)
                 found |= ParseDependencies.Nulls;
-            else if (reader.IsText)
-                found |= ParseDependencies.Literals | (MayBeTime(reader) ? ParseDependencies.Clock : 0);
+            else if (lexer.IsString)
+                found |= ParseDependencies.Literals | (MayBeRelativeTime(lexer) ? ParseDependencies.Clock : 0);
         }
 
         return found;
     }
 
-    private static bool MayBeTime(scoped in SqlReader reader)
+    private static bool MayBeRelativeTime(scoped in SqlLexer lexer)
     {
-        if (!reader.TryGetText(out var text))
+        if (!lexer.TryGetString(out var text))
             return true;
 
         var start = 0;
@@ -54,7 +54,7 @@ internal static class ParseDependencyScan
         {
             if (i < text.Length && char.IsAsciiLetter((char)text[i]))
                 continue;
-            if (IsTime(text[start..i]))
+            if (IsRelativeTime(text[start..i]))
                 return true;
             start = i + 1;
         }
@@ -62,7 +62,7 @@ internal static class ParseDependencyScan
         return false;
     }
 
-    private static bool IsTime(ReadOnlySpan<byte> word) =>
+    private static bool IsRelativeTime(ReadOnlySpan<byte> word) =>
         Ascii.EqualsIgnoreCase(word, "now"u8)
         || Ascii.EqualsIgnoreCase(word, "today"u8)
         || Ascii.EqualsIgnoreCase(word, "tomorrow"u8)

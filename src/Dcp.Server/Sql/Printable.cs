@@ -5,5 +5,5 @@ namespace Dcp.Server.Sql;
 /// <summary>Replaces control characters, which a name from a client can bring into a terminal or the log.</summary>
 internal static class Printable
 {
-    internal static string Of(string text) => StatementShape.ToText(Encoding.UTF8.GetBytes(text));
+    internal static string Sanitize(string text) => QueryFingerprint.ToText(Encoding.UTF8.GetBytes(text));
 }

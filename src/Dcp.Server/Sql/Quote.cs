@@ -3,10 +3,10 @@ namespace Dcp.Server.Sql;
 /// <summary>Writes names and texts in SQL syntax.</summary>
 internal static class Quote
 {
-    internal static string Name(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    internal static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary>Correct with any value of standard_conforming_strings.</summary>
-    internal static string Text(string text)
+    internal static string Literal(string text)
     {
         var hasBackslash = text.Contains('\\', StringComparison.Ordinal);
         var inner = text.Replace("'", "''", StringComparison.Ordinal);

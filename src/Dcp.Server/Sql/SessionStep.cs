@@ -19,7 +19,7 @@ internal enum StepKind : byte
     UnlockAll,
 
     /// <summary>CLOSE ALL and DISCARD TEMP, which end what only a client with a server of its own can have.</summary>
-    DropAll,
+    ReleaseObjects,
     Prepare,
     Begin,
 
@@ -27,7 +27,7 @@ internal enum StepKind : byte
     End,
 
     /// <summary>ROLLBACK TO a savepoint, which restores earlier settings.</summary>
-    Rewind,
+    RollbackToSavepoint,
 }
 
 /// <summary>One thing that a statement does to its session or its transaction.</summary>
@@ -36,9 +36,9 @@ internal enum StepKind : byte
 /// <param name="Tag">The statement's command tag; null if it is not a command, or has further steps.</param>
 internal readonly record struct SessionStep(
     StepKind Kind,
-    Argument Name = default,
-    Argument Value = default,
-    Argument IsLocal = default,
+    StepArgument Name = default,
+    StepArgument Value = default,
+    StepArgument IsLocal = default,
     string? Tag = null
 )
 {
@@ -47,46 +47,46 @@ internal readonly record struct SessionStep(
 }
 
 /// <summary>A known text, or the number of a parameter with the value, from 1 on. The default is neither.</summary>
-internal readonly record struct Argument(string? Text, int Parameter = 0)
+internal readonly record struct StepArgument(string? Text, int Parameter = 0)
 {
-    internal static Argument Of(bool truth) => new(truth ? "true" : "false");
+    internal static StepArgument From(bool value) => new(value ? "true" : "false");
 
     /// <summary>The text; null if it is unknown.</summary>
     /// <param name="bind">The body of the Bind with the parameters; empty if there is none.</param>
-    internal string? TextIn(ReadOnlySpan<byte> bind, SqlRules rules)
+    internal string? GetText(ReadOnlySpan<byte> bind, LexerRules rules)
     {
         if (Parameter == 0 || !BindMessage.TryParse(bind, out var message))
             return Text;
 
         var number = 0;
-        foreach (var given in message.Parameters)
+        foreach (var parameter in message.Parameters)
         {
             if (++number == Parameter)
-                return given.IsNull ? null : Decode(given.Bytes, rules);
+                return parameter.IsNull ? null : Decode(parameter.Bytes, rules);
         }
 
         return null;
     }
 
     /// <summary>The value is a parameter that is bound to NULL.</summary>
-    internal bool IsNullIn(ReadOnlySpan<byte> bind)
+    internal bool IsNull(ReadOnlySpan<byte> bind)
     {
         if (Parameter == 0 || !BindMessage.TryParse(bind, out var message))
             return false;
 
         var number = 0;
-        foreach (var given in message.Parameters)
+        foreach (var parameter in message.Parameters)
         {
             if (++number == Parameter)
-                return given.IsNull;
+                return parameter.IsNull;
         }
 
         return false;
     }
 
     /// <summary>The truth value, also in binary form; null if it is unknown.</summary>
-    internal bool? TruthIn(ReadOnlySpan<byte> bind) =>
-        TextIn(bind, SqlRules.Standard)?.ToLowerInvariant() switch
+    internal bool? GetBoolean(ReadOnlySpan<byte> bind) =>
+        GetText(bind, LexerRules.Standard)?.ToLowerInvariant() switch
         {
             "true" or "t" or "on" or "yes" or "1" or "\u0001" => true,
             "false" or "f" or "off" or "no" or "0" or "\0" => false,
@@ -94,8 +94,8 @@ internal readonly record struct Argument(string? Text, int Parameter = 0)
         };
 
     /// <summary>Null if the bytes cannot be sent again unchanged, because they are not UTF8.</summary>
-    internal static string? Decode(ReadOnlySpan<byte> bytes, SqlRules rules) =>
-        Ascii.IsValid(bytes) || ((rules & ~SqlRules.Backslashes) == 0 && System.Text.Unicode.Utf8.IsValid(bytes))
+    internal static string? Decode(ReadOnlySpan<byte> bytes, LexerRules rules) =>
+        Ascii.IsValid(bytes) || ((rules & ~LexerRules.BackslashEscapes) == 0 && System.Text.Unicode.Utf8.IsValid(bytes))
             ? Encoding.UTF8.GetString(bytes)
             : null;
 }

@@ -7,7 +7,7 @@ internal static class SettingNames
         Role = "role",
         SessionUser = "session_authorization",
         Encoding = "client_encoding",
-        Strings = "standard_conforming_strings",
+        StandardStrings = "standard_conforming_strings",
         TempBuffers = "temp_buffers",
         Tracing = "tracing";
 
@@ -15,18 +15,18 @@ internal static class SettingNames
     internal const string NoRole = "none";
 
     /// <summary>These settings decide the meaning of "$user" in a search_path.</summary>
-    internal static readonly string[] OfUsers = [SessionUser, Role];
+    internal static readonly string[] RoleSettings = [SessionUser, Role];
 
     /// <summary>This setting decides the meaning of a comparison with NULL.</summary>
-    internal static readonly string[] OfNulls = ["transform_null_equals"];
+    internal static readonly string[] NullSettings = ["transform_null_equals"];
 
     /// <summary>These decide the meaning of a literal, which PostgreSQL reads when it prepares a statement.</summary>
-    internal static readonly string[] OfLiterals =
+    internal static readonly string[] LiteralSettings =
     [
         "TimeZone",
         "DateStyle",
         "IntervalStyle",
-        Strings,
+        StandardStrings,
         "array_nulls",
         "backslash_quote",
         "lc_monetary",
@@ -34,14 +34,14 @@ internal static class SettingNames
         "xmloption",
     ];
 
-    private static readonly HashSet<string> s_rescoping = new(
-        [SearchPath, Encoding, .. OfUsers, .. OfNulls, .. OfLiterals],
+    private static readonly HashSet<string> s_affectingScope = new(
+        [SearchPath, Encoding, .. RoleSettings, .. NullSettings, .. LiteralSettings],
         StringComparer.OrdinalIgnoreCase
     );
 
-    private static readonly HashSet<string> s_namingObjects = new(
+    private static readonly HashSet<string> s_referencingObjects = new(
         [
-            .. OfUsers,
+            .. RoleSettings,
             "database",
             "default_table_access_method",
             "default_tablespace",
@@ -51,7 +51,7 @@ internal static class SettingNames
         StringComparer.OrdinalIgnoreCase
     );
 
-    internal static bool Is(string name, string other) => name.Equals(other, StringComparison.OrdinalIgnoreCase);
+    internal static bool AreEqual(string name, string other) => name.Equals(other, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// The name has two parts. The database does not list such settings, unless a module defines them.
@@ -59,30 +59,34 @@ internal static class SettingNames
     internal static bool IsCustom(string name) => name.Contains('.', StringComparison.Ordinal);
 
     /// <summary>pg_settings does not show whether a session has set this setting, only its value does.</summary>
-    internal static bool IsUnlisted(string name) => IsCustom(name) || Is(name, Role) || Is(name, SessionUser);
+    internal static bool IsUnlisted(string name) =>
+        IsCustom(name) || AreEqual(name, Role) || AreEqual(name, SessionUser);
 
     /// <summary>The database looks the value up when it is set, and the object may be dropped or renamed.</summary>
-    internal static bool NamesObject(string name) => s_namingObjects.Contains(name);
+    internal static bool ReferencesObject(string name) => s_referencingObjects.Contains(name);
 
     /// <summary>The setting changes the value of a literal in a text.</summary>
-    internal static bool IsOfLiterals(string name) => OfLiterals.Contains(name, StringComparer.OrdinalIgnoreCase);
+    internal static bool AffectsLiterals(string name) =>
+        LiteralSettings.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The setting changes the meaning of the texts that follow.</summary>
-    internal static bool Rescopes(string name) => s_rescoping.Contains(name);
+    internal static bool AffectsScope(string name) => s_affectingScope.Contains(name);
 
     /// <summary>The setting ends with the transaction, even without LOCAL.</summary>
-    internal static bool IsOfTransaction(string name) =>
-        Is(name, "transaction_isolation") || Is(name, "transaction_read_only") || Is(name, "transaction_deferrable");
+    internal static bool IsTransactionScoped(string name) =>
+        AreEqual(name, "transaction_isolation")
+        || AreEqual(name, "transaction_read_only")
+        || AreEqual(name, "transaction_deferrable");
 
     /// <summary>The value is a list of names, which SET puts in quotes where they need them.</summary>
     internal static bool IsList(string name) =>
-        Is(name, SearchPath)
-        || Is(name, "temp_tablespaces")
+        AreEqual(name, SearchPath)
+        || AreEqual(name, "temp_tablespaces")
         || (!IsCustom(name) && name.EndsWith("_preload_libraries", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>The present name of a setting that PostgreSQL also knows by an older one.</summary>
-    internal static string Present(string name) =>
-        Is(name, "sort_mem") ? "work_mem"
-        : Is(name, "vacuum_mem") ? "maintenance_work_mem"
+    /// <summary>The current name of a setting that PostgreSQL also knows by an older one.</summary>
+    internal static string Canonicalize(string name) =>
+        AreEqual(name, "sort_mem") ? "work_mem"
+        : AreEqual(name, "vacuum_mem") ? "maintenance_work_mem"
         : name;
 }

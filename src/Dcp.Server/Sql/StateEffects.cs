@@ -13,7 +13,7 @@ internal enum StateEffects
     Resets = 1 << 1,
 
     /// <summary>A custom setting with an unknown name.</summary>
-    HiddenName = 1 << 2,
+    UnknownSettingName = 1 << 2,
 
     /// <summary>LISTEN.</summary>
     Listens = 1 << 3,
@@ -31,16 +31,16 @@ internal enum StateEffects
     Executes = 1 << 7,
 
     /// <summary>A temporary table, view, sequence or function.</summary>
-    Temporary = 1 << 8,
+    TempObjects = 1 << 8,
 
     /// <summary>A session's advisory lock.</summary>
-    Locks = 1 << 9,
+    AdvisoryLocks = 1 << 9,
 
     /// <summary>A cursor WITH HOLD.</summary>
-    Cursors = 1 << 10,
+    HeldCursors = 1 << 10,
 
     /// <summary>The end of one of the three: DROP, CLOSE, unlocking.</summary>
-    Ends = 1 << 11,
+    ReleasesState = 1 << 11,
 
     /// <summary>DISCARD ALL.</summary>
     Discards = 1 << 12,
@@ -52,33 +52,34 @@ internal enum StateEffects
     AnySetting = 1 << 14,
 
     /// <summary>State that no query can find, such as the seed of random().</summary>
-    Unsure = 1 << 15,
+    NotObservable = 1 << 15,
 
     /// <summary>State that only ends with the connection.</summary>
-    Lasts = 1 << 16,
+    NotResettable = 1 << 16,
 
     /// <summary>A query for a sequence's number (currval, lastval), which must not return another client's.</summary>
-    Recalls = 1 << 18,
+    ReadsCurrval = 1 << 18,
 
     /// <summary>A query of pg_prepared_statements, which must show the client's own statements.</summary>
-    Lists = 1 << 19,
+    ReadsPreparedList = 1 << 19,
 
     /// <summary>State that no query can find, and that the client may need later.</summary>
-    Keeps = 1 << 20,
+    NotRestorable = 1 << 20,
 
     /// <summary>
     /// A change of the tables that names in later texts refer to, if only until the transaction ends.
     /// </summary>
-    Rescopes = 1 << 21,
+    ChangesScope = 1 << 21,
 
     /// <summary>All state that a session can be left with.</summary>
-    Leaves = Settings | HiddenName | Listens | Prepares | Temporary | Locks | Cursors,
+    AllSessionState = Settings | UnknownSettingName | Listens | Prepares | TempObjects | AdvisoryLocks | HeldCursors,
 
     /// <summary>
     /// The effects that are the same on a standby, because they follow their client or end something.
     /// </summary>
-    AnyHost = Settings | Resets | AnySetting | Prepares | Deallocates | Ends | Rescopes | Lists,
+    StandbySafe =
+        Settings | Resets | AnySetting | Prepares | Deallocates | ReleasesState | ChangesScope | ReadsPreparedList,
 
-    /// <summary>The effects that are no reason to look at a session afterwards.</summary>
-    Passing = Rescopes | Recalls | Lists,
+    /// <summary>The effects that are no reason to probe a session afterwards.</summary>
+    Transient = ChangesScope | ReadsCurrval | ReadsPreparedList,
 }

@@ -9,53 +9,53 @@ internal readonly record struct StatementTitle(string Command, string Table)
 {
     public override string ToString() => Table.Length == 0 ? Command : $"{Command} {Table}";
 
-    /// <param name="sql">A text or a shape.</param>
-    internal static StatementTitle Of(ReadOnlySpan<byte> sql)
+    /// <param name="sql">A text or a fingerprint.</param>
+    internal static StatementTitle Parse(ReadOnlySpan<byte> sql)
     {
-        SqlReader reader = new(sql);
-        if (!reader.Read() || reader.Kind != SqlTokenKind.Word)
+        SqlLexer lexer = new(sql);
+        if (!lexer.Read() || lexer.Kind != SqlTokenKind.Word)
             return new StatementTitle("", "");
-        var command = reader.Name;
+        var command = lexer.Name;
         var depth = 0;
         do
         {
-            if (reader.IsSymbol('('))
+            if (lexer.IsSymbol('('))
                 depth++;
-            else if (reader.IsSymbol(')'))
+            else if (lexer.IsSymbol(')'))
                 depth--;
             if (depth != 0)
                 continue;
             // Behind WITH, the command follows on the queries in parentheses.
-            if (command == "with" && IsCommand(reader))
-                command = reader.Name;
-            if (LeadsToTable(reader, command) && TableBehind(ref reader) is { } table)
+            if (command == "with" && IsCommand(lexer))
+                command = lexer.Name;
+            if (PrecedesTable(lexer, command) && ReadTableName(ref lexer) is { } table)
                 return new StatementTitle(command.ToUpperInvariant(), table);
-        } while (reader.Read() && reader.Kind != SqlTokenKind.Semicolon);
+        } while (lexer.Read() && lexer.Kind != SqlTokenKind.Semicolon);
 
         return new StatementTitle(command.ToUpperInvariant(), "");
     }
 
-    private static bool IsCommand(in SqlReader reader) =>
-        reader.Is("select"u8)
-        || reader.Is("insert"u8)
-        || reader.Is("update"u8)
-        || reader.Is("delete"u8)
-        || reader.Is("merge"u8);
+    private static bool IsCommand(in SqlLexer lexer) =>
+        lexer.Is("select"u8)
+        || lexer.Is("insert"u8)
+        || lexer.Is("update"u8)
+        || lexer.Is("delete"u8)
+        || lexer.Is("merge"u8);
 
-    private static bool LeadsToTable(in SqlReader reader, string command) =>
+    private static bool PrecedesTable(in SqlLexer lexer, string command) =>
         command switch
         {
-            "select" or "delete" => reader.Is("from"u8),
-            "insert" or "merge" => reader.Is("into"u8),
-            "update" => reader.Is("update"u8),
+            "select" or "delete" => lexer.Is("from"u8),
+            "insert" or "merge" => lexer.Is("into"u8),
+            "update" => lexer.Is("update"u8),
             _ => false,
         };
 
-    private static string? TableBehind(ref SqlReader reader)
+    private static string? ReadTableName(ref SqlLexer lexer)
     {
-        reader.Read();
-        if (reader.Is("only"u8))
-            reader.Read();
-        return reader.ReadName();
+        lexer.Read();
+        if (lexer.Is("only"u8))
+            lexer.Read();
+        return lexer.ReadName();
     }
 }

@@ -7,7 +7,7 @@ namespace Dcp.Server.Sql;
 /// <c>/*traceparent='00-TRACE-SPAN-01'*/</c> (sqlcommenter, W3C Trace Context).
 /// </summary>
 /// <param name="IsSampled">The application records this trace.</param>
-internal readonly record struct TraceParent(UInt128 Trace, ulong Span, bool IsSampled)
+internal readonly record struct TraceParent(UInt128 TraceId, ulong SpanId, bool IsSampled)
 {
     /// <summary>Length of <c>00-TRACE-SPAN-01</c>.</summary>
     private const int Length = 55;
@@ -15,17 +15,17 @@ internal readonly record struct TraceParent(UInt128 Trace, ulong Span, bool IsSa
     private const int RandomBits = 56;
 
     /// <summary>The text names a span.</summary>
-    internal bool IsKnown => Span != 0;
+    internal bool IsPresent => SpanId != 0;
 
     private static ReadOnlySpan<byte> Key => "traceparent="u8;
 
     /// <summary>
     /// A number from 0 to 1 that is the same for all statements of a trace. The last 56 bits of its id are random.
     /// </summary>
-    internal double Share => (double)((ulong)Trace & ((1UL << RandomBits) - 1)) / (1UL << RandomBits);
+    internal double SamplingValue => (double)((ulong)TraceId & ((1UL << RandomBits) - 1)) / (1UL << RandomBits);
 
     /// <summary>Reads the comment at the end or at the beginning of a text.</summary>
-    internal static TraceParent Of(ReadOnlySpan<byte> sql)
+    internal static TraceParent Parse(ReadOnlySpan<byte> sql)
     {
         if (sql.IndexOf((byte)0) is >= 0 and var end)
             sql = sql[..end];
@@ -33,13 +33,15 @@ internal readonly record struct TraceParent(UInt128 Trace, ulong Span, bool IsSa
         if (
             sql.EndsWith("*/"u8)
             && sql.LastIndexOf("/*"u8) is >= 0 and var last
-            && Read(sql[last..]) is { IsKnown: true } found
+            && ParseComment(sql[last..]) is { IsPresent: true } found
         )
             return found;
-        return sql.StartsWith("/*"u8) && sql.IndexOf("*/"u8) is >= 0 and var first ? Read(sql[..first]) : default;
+        return sql.StartsWith("/*"u8) && sql.IndexOf("*/"u8) is >= 0 and var first
+            ? ParseComment(sql[..first])
+            : default;
     }
 
-    private static TraceParent Read(ReadOnlySpan<byte> comment)
+    private static TraceParent ParseComment(ReadOnlySpan<byte> comment)
     {
         if (comment.IndexOf(Key) is not (>= 0 and var at))
             return default;

@@ -1,16 +1,16 @@
 namespace Dcp.Server.Sql;
 
-/// <summary>A text that only begins a transaction block, or only sets the modes of the present one.</summary>
+/// <summary>A text that only begins a transaction block, or only sets the modes of the current one.</summary>
 /// <param name="IsReadOnly">The access mode in the text; null if it has none, so that the session's default
 /// applies.</param>
 /// <param name="IsSerializable">Standbys do not support serializable transactions.</param>
-/// <param name="IsRepeatable">The isolation level is REPEATABLE READ, or a lower one; null if the text names
+/// <param name="IsRepeatableRead">The isolation level is REPEATABLE READ, or a lower one; null if the text names
 /// none.</param>
-internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerializable, bool? IsRepeatable)
+internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerializable, bool? IsRepeatableRead)
 {
     /// <summary>Begins such a transaction again on another server.</summary>
     internal string Sql =>
-        IsRepeatable switch
+        IsRepeatableRead switch
         {
             null => "BEGIN",
             true => "BEGIN ISOLATION LEVEL REPEATABLE READ",
@@ -27,11 +27,11 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
     private bool IsDeferrable { get; init; }
 
     /// <summary>The text begins with the end of a transaction, or with a rollback to a savepoint.</summary>
-    internal static bool Ends(ReadOnlySpan<byte> sql)
+    internal static bool IsTransactionEnd(ReadOnlySpan<byte> sql)
     {
-        SqlReader reader = new(sql);
-        reader.Read();
-        return reader.Is("commit"u8) || reader.Is("rollback"u8) || reader.Is("end"u8) || reader.Is("abort"u8);
+        SqlLexer lexer = new(sql);
+        lexer.Read();
+        return lexer.Is("commit"u8) || lexer.Is("rollback"u8) || lexer.Is("end"u8) || lexer.Is("abort"u8);
     }
 
     /// <summary>The text is one SET LOCAL, and nothing else.</summary>
@@ -39,18 +39,18 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
     internal static bool IsLocalSet(ReadOnlySpan<byte> sql, out ReadOnlySpan<byte> statement)
     {
         statement = sql.IndexOf((byte)0) is >= 0 and var end ? sql[..end] : sql;
-        SqlReader reader = new(statement);
-        if (!reader.Read() || !reader.Skip("set"u8) || !reader.Is("local"u8))
+        SqlLexer lexer = new(statement);
+        if (!lexer.Read() || !lexer.Skip("set"u8) || !lexer.Is("local"u8))
             return false;
-        reader.SkipStatement();
-        if (reader.Kind == SqlTokenKind.Semicolon)
-            statement = statement[..reader.Start];
-        return !reader.Read();
+        lexer.SkipStatement();
+        if (lexer.Kind == SqlTokenKind.Semicolon)
+            statement = statement[..lexer.TokenStart];
+        return !lexer.Read();
     }
 
     /// <summary>The modes after a later statement has set these.</summary>
     internal TransactionStart With(TransactionStart later) =>
-        (later.IsRepeatable is null ? this : later) with
+        (later.IsRepeatableRead is null ? this : later) with
         {
             IsReadOnly = later.IsReadOnly ?? IsReadOnly,
             IsDeferrable = IsDeferrable || later.IsDeferrable,
@@ -59,74 +59,74 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
     /// <summary>
     /// Parses a BEGIN or START TRANSACTION, also with a SET TRANSACTION behind it. Null if the text does anything else.
     /// </summary>
-    internal static TransactionStart? Of(ReadOnlySpan<byte> sql)
+    internal static TransactionStart? Parse(ReadOnlySpan<byte> sql)
     {
-        SqlReader reader = new(sql);
-        reader.Read();
-        var starts = reader.Is("start"u8);
-        if (!starts && !reader.Is("begin"u8))
+        SqlLexer lexer = new(sql);
+        lexer.Read();
+        var isStart = lexer.Is("start"u8);
+        if (!isStart && !lexer.Is("begin"u8))
             return null;
-        reader.Read();
-        if (reader.Is("transaction"u8) || (!starts && reader.Is("work"u8)))
-            reader.Read();
-        else if (starts)
+        lexer.Read();
+        if (lexer.Is("transaction"u8) || (!isStart && lexer.Is("work"u8)))
+            lexer.Read();
+        else if (isStart)
             return null;
-        var start = default(TransactionStart).With(ref reader);
-        if (SetsTransaction(ref reader))
-            start = start?.With(ref reader);
-        return reader.Kind == SqlTokenKind.End ? start : null;
+        var start = default(TransactionStart).With(ref lexer);
+        if (TrySkipSetTransaction(ref lexer))
+            start = start?.With(ref lexer);
+        return lexer.Kind == SqlTokenKind.End ? start : null;
     }
 
     /// <summary>Parses a SET TRANSACTION. Null if the text does anything else.</summary>
-    internal static TransactionStart? OfSet(ReadOnlySpan<byte> sql)
+    internal static TransactionStart? ParseSet(ReadOnlySpan<byte> sql)
     {
-        SqlReader reader = new(sql);
-        reader.Read();
-        var modes = SetsTransaction(ref reader) ? default(TransactionStart).With(ref reader) : null;
-        return reader.Kind == SqlTokenKind.End ? modes : null;
+        SqlLexer lexer = new(sql);
+        lexer.Read();
+        var modes = TrySkipSetTransaction(ref lexer) ? default(TransactionStart).With(ref lexer) : null;
+        return lexer.Kind == SqlTokenKind.End ? modes : null;
     }
 
-    private static bool SetsTransaction(ref SqlReader reader) =>
-        reader.Is("set"u8) && reader.Read() && reader.Is("transaction"u8) && reader.Read();
+    private static bool TrySkipSetTransaction(ref SqlLexer lexer) =>
+        lexer.Is("set"u8) && lexer.Read() && lexer.Is("transaction"u8) && lexer.Read();
 
     /// <summary>Adds the modes up to the end of the statement. Null if there is anything else.</summary>
-    private TransactionStart? With(ref SqlReader reader)
+    private TransactionStart? With(ref SqlLexer lexer)
     {
         var start = this;
-        while (!reader.IsEnd)
+        while (!lexer.IsStatementEnd)
         {
-            if (reader.Is("isolation"u8))
+            if (lexer.Is("isolation"u8))
             {
                 // Skips LEVEL, and then the first of two words.
-                reader.Read();
-                reader.Read();
+                lexer.Read();
+                lexer.Read();
                 start = start with
                 {
-                    IsSerializable = reader.Is("serializable"u8),
-                    IsRepeatable = reader.Is("repeatable"u8),
+                    IsSerializable = lexer.Is("serializable"u8),
+                    IsRepeatableRead = lexer.Is("repeatable"u8),
                 };
                 if (!start.IsSerializable)
-                    reader.Read();
+                    lexer.Read();
             }
-            else if (reader.Is("read"u8))
+            else if (lexer.Is("read"u8))
             {
-                reader.Read();
-                start = start with { IsReadOnly = reader.Is("only"u8) };
+                lexer.Read();
+                start = start with { IsReadOnly = lexer.Is("only"u8) };
             }
-            else if (reader.Is("not"u8) || reader.Is("deferrable"u8))
+            else if (lexer.Is("not"u8) || lexer.Is("deferrable"u8))
             {
-                start = start with { IsDeferrable = !reader.Skip("not"u8) };
+                start = start with { IsDeferrable = !lexer.Skip("not"u8) };
             }
-            else if (!reader.IsSymbol(','))
+            else if (!lexer.IsSymbol(','))
             {
                 return null;
             }
 
-            reader.Read();
+            lexer.Read();
         }
 
-        while (reader.Kind == SqlTokenKind.Semicolon)
-            reader.Read();
+        while (lexer.Kind == SqlTokenKind.Semicolon)
+            lexer.Read();
         return start;
     }
 }

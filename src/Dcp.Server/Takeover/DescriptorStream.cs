@@ -25,7 +25,7 @@ internal sealed class DescriptorStream(DescriptorChannel channel) : Stream
     }
 
     /// <summary>Returns the descriptors since the last call, in their order. They belong to the caller.</summary>
-    internal int[] RemoveDescriptors()
+    internal int[] TakeDescriptors()
     {
         int[] taken = [.. _descriptors];
         _descriptors.Clear();
@@ -64,7 +64,7 @@ internal sealed class DescriptorStream(DescriptorChannel channel) : Stream
 
     protected override void Dispose(bool disposing)
     {
-        foreach (var unused in RemoveDescriptors())
+        foreach (var unused in TakeDescriptors())
             DescriptorChannel.Close(unused);
         channel.Dispose();
         base.Dispose(disposing);

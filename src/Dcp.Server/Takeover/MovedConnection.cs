@@ -10,62 +10,58 @@ namespace Dcp.Server.Takeover;
 /// <param name="Tls">The state of the encryption; null without TLS.</param>
 internal sealed record MovedConnection(int Descriptor, byte[] Input, TlsState? Tls)
 {
-    internal static async Task<MovedConnection> GiveAwayAsync(Connection connection)
+    internal static async Task<MovedConnection> DetachAsync(Connection connection)
     {
-        TaskCompletionSource<MovedConnection> given = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.GiveAway(descriptor =>
-            given.SetResult(
-                new MovedConnection(
-                    descriptor,
-                    connection.Input.ToArray(),
-                    (connection as TlsConnection)?.StateAtLeaving
-                )
+        TaskCompletionSource<MovedConnection> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        connection.HandOff(descriptor =>
+            completion.SetResult(
+                new MovedConnection(descriptor, connection.Input.ToArray(), (connection as TlsConnection)?.HandoffState)
             )
         );
-        return await given.Task;
+        return await completion.Task;
     }
 
     /// <summary>Writes the state of encryption for the sockets of a message, after its description.</summary>
-    internal static void WriteTls(TransferWriter to, params ReadOnlySpan<TlsState?> states)
+    internal static void WriteTls(TransferWriter writer, params ReadOnlySpan<TlsState?> states)
     {
         foreach (var state in states)
         {
-            to.Number(state is null ? 0 : 1);
+            writer.WriteNumber(state is null ? 0 : 1);
             if (state is null)
                 continue;
-            to.Number((int)state.Suite);
-            to.Number(state.IsServer ? 1 : 0);
-            to.Bytes(state.ReadingSecret);
-            to.Number((long)state.Opened);
-            to.Bytes(state.WritingSecret);
-            to.Number((long)state.Sealed);
-            to.Bytes(state.Input);
-            state.Forget();
+            writer.WriteNumber((int)state.Suite);
+            writer.WriteNumber(state.IsServer ? 1 : 0);
+            writer.WriteBytes(state.ReadSecret);
+            writer.WriteNumber((long)state.ReadSequence);
+            writer.WriteBytes(state.WriteSecret);
+            writer.WriteNumber((long)state.WriteSequence);
+            writer.WriteBytes(state.Input);
+            state.EraseSecrets();
         }
     }
 
     /// <summary>The state of encryption for the message's next socket, or null.</summary>
-    internal static TlsState? ReadTls(ref TransferReader from) =>
-        from.IsAtEnd || from.Number() == 0
+    internal static TlsState? ReadTls(ref TransferReader reader) =>
+        reader.IsAtEnd || reader.ReadNumber() == 0
             ? null
             : new TlsState(
-                (TlsCipherSuite)from.Number(),
-                from.Number() != 0,
-                from.Bytes().ToArray(),
-                (ulong)from.Number(),
-                from.Bytes().ToArray(),
-                (ulong)from.Number(),
-                from.Bytes().ToArray()
+                (TlsCipherSuite)reader.ReadNumber(),
+                reader.ReadNumber() != 0,
+                reader.ReadBytes().ToArray(),
+                (ulong)reader.ReadNumber(),
+                reader.ReadBytes().ToArray(),
+                (ulong)reader.ReadNumber(),
+                reader.ReadBytes().ToArray()
             );
 
     /// <summary>
-    /// Creates a connection on <paramref name="reactor"/>, and directly calls <paramref name="arrived"/>.
+    /// Creates a connection on <paramref name="reactor"/>, and directly calls <paramref name="onAttached"/>.
     /// </summary>
-    internal void Enter(Reactor reactor, Action<Connection> arrived)
+    internal void Attach(Reactor reactor, Action<Connection> onAttached)
     {
         if (Tls is null)
-            reactor.Adopt(Descriptor, Input, arrived);
+            reactor.Adopt(Descriptor, Input, onAttached);
         else
-            reactor.Adopt(Descriptor, Tls.Input, below => arrived(TlsConnection.Continue(below, Tls, Input)));
+            reactor.Adopt(Descriptor, Tls.Input, transport => onAttached(TlsConnection.Import(transport, Tls, Input)));
     }
 }

@@ -13,7 +13,7 @@ internal enum TransferKind : byte
     Listener = (byte)'L',
 
     /// <summary>The name of a listening socket that the service manager has opened, and keeps.</summary>
-    Activated = (byte)'M',
+    ActivatedSocket = (byte)'M',
 
     /// <summary>All listening sockets were sent. The old process waits for <see cref="Go"/>.</summary>
     Ready = (byte)'Z',
@@ -22,7 +22,7 @@ internal enum TransferKind : byte
     Go = (byte)'G',
 
     /// <summary>The old process accepts no more clients, so the new one begins to.</summary>
-    Left = (byte)'A',
+    StoppedAccepting = (byte)'A',
 
     /// <summary>A free server.</summary>
     Server = (byte)'S',

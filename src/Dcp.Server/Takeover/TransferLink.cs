@@ -12,9 +12,9 @@ namespace Dcp.Server.Takeover;
 internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
 {
     private const int HeaderSize = 5;
-    private const int LargestMessage = 256 * 1024 * 1024;
+    private const int MaxMessageLength = 256 * 1024 * 1024;
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly List<int> _descriptors = [];
     private byte[] _last = [];
 
@@ -38,7 +38,7 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
     /// <summary>Like <see cref="Send"/>, for bytes that are already a message.</summary>
     internal void SendRaw(ReadOnlySpan<byte> message, params ReadOnlySpan<int> descriptors)
     {
-        lock (_gate)
+        lock (_lock)
             channel.Send(message, descriptors);
     }
 
@@ -55,7 +55,7 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
         if (!TryFill(header))
             return null;
         var length = BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) + 1 - HeaderSize;
-        if (length is < 0 or > LargestMessage)
+        if (length is < 0 or > MaxMessageLength)
             throw new InvalidDataException("received malformed data from the old process");
         _last = new byte[length];
         return TryFill(_last) ? new TransferMessage((TransferKind)header[0], _last) : null;

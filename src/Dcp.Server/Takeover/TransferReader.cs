@@ -7,47 +7,47 @@ namespace Dcp.Server.Takeover;
 /// <remarks>Throws <see cref="InvalidDataException"/> if the bytes are invalid.</remarks>
 internal ref struct TransferReader(ReadOnlySpan<byte> input)
 {
-    private const int MostItems = 1_000_000;
+    private const int MaxItems = 1_000_000;
 
-    private ReadOnlySpan<byte> _left = input;
+    private ReadOnlySpan<byte> _remaining = input;
 
-    internal readonly bool IsAtEnd => _left.IsEmpty;
+    internal readonly bool IsAtEnd => _remaining.IsEmpty;
 
-    internal long Number()
+    internal long ReadNumber()
     {
-        if (!BinaryPrimitives.TryReadInt64BigEndian(_left, out var value))
-            throw Broken();
-        _left = _left[sizeof(long)..];
+        if (!BinaryPrimitives.TryReadInt64BigEndian(_remaining, out var value))
+            throw CreateMalformedError();
+        _remaining = _remaining[sizeof(long)..];
         return value;
     }
 
-    internal ReadOnlySpan<byte> Bytes()
+    internal ReadOnlySpan<byte> ReadBytes()
     {
-        var length = Number();
-        if (length < 0 || length > _left.Length)
-            throw Broken();
-        var value = _left[..(int)length];
-        _left = _left[(int)length..];
+        var length = ReadNumber();
+        if (length < 0 || length > _remaining.Length)
+            throw CreateMalformedError();
+        var value = _remaining[..(int)length];
+        _remaining = _remaining[(int)length..];
         return value;
     }
 
-    internal string? OptionalText() => Number() == 0 ? null : Encoding.UTF8.GetString(Bytes());
+    internal string? ReadOptionalText() => ReadNumber() == 0 ? null : Encoding.UTF8.GetString(ReadBytes());
 
-    internal string Text() => OptionalText() ?? throw Broken();
+    internal string ReadText() => ReadOptionalText() ?? throw CreateMalformedError();
 
-    internal int Count()
+    internal int ReadCount()
     {
-        var count = Number();
-        return count is >= 0 and <= MostItems ? (int)count : throw Broken();
+        var count = ReadNumber();
+        return count is >= 0 and <= MaxItems ? (int)count : throw CreateMalformedError();
     }
 
-    internal List<KeyValuePair<string, string>> Pairs()
+    internal List<KeyValuePair<string, string>> ReadPairs()
     {
         List<KeyValuePair<string, string>> pairs = [];
-        for (var left = Count(); left > 0; left--)
-            pairs.Add(new(Text(), Text()));
+        for (var left = ReadCount(); left > 0; left--)
+            pairs.Add(new(ReadText(), ReadText()));
         return pairs;
     }
 
-    private static InvalidDataException Broken() => new("received malformed data from the old process");
+    private static InvalidDataException CreateMalformedError() => new("received malformed data from the old process");
 }

@@ -15,18 +15,18 @@ internal sealed class TransferWriter
 
     internal ReadOnlySpan<byte> Written => _output.AsSpan(0, _length);
 
-    internal void Number(long value) => BinaryPrimitives.WriteInt64BigEndian(Room(sizeof(long)), value);
+    internal void WriteNumber(long value) => BinaryPrimitives.WriteInt64BigEndian(Reserve(sizeof(long)), value);
 
-    internal void Bytes(ReadOnlySpan<byte> value)
+    internal void WriteBytes(ReadOnlySpan<byte> value)
     {
-        Number(value.Length);
-        value.CopyTo(Room(value.Length));
+        WriteNumber(value.Length);
+        value.CopyTo(Reserve(value.Length));
     }
 
     /// <summary>Erases the values after they were sent.</summary>
     internal void Wipe() => CryptographicOperations.ZeroMemory(_output);
 
-    private Span<byte> Room(int size)
+    private Span<byte> Reserve(int size)
     {
         if (_output.Length - _length < size)
         {
@@ -41,20 +41,20 @@ internal sealed class TransferWriter
     }
 
     /// <summary>Null and empty are different.</summary>
-    internal void Text(string? value)
+    internal void WriteText(string? value)
     {
-        Number(value is null ? 0 : 1);
+        WriteNumber(value is null ? 0 : 1);
         if (value is not null)
-            Bytes(Encoding.UTF8.GetBytes(value));
+            WriteBytes(Encoding.UTF8.GetBytes(value));
     }
 
-    internal void Pairs(IReadOnlyCollection<KeyValuePair<string, string>> pairs)
+    internal void WritePairs(IReadOnlyCollection<KeyValuePair<string, string>> pairs)
     {
-        Number(pairs.Count);
+        WriteNumber(pairs.Count);
         foreach (var (name, value) in pairs)
         {
-            Text(name);
-            Text(value);
+            WriteText(name);
+            WriteText(value);
         }
     }
 }

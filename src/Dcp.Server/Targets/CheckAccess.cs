@@ -7,13 +7,13 @@ namespace Dcp.Server.Targets;
 /// <summary>The login and encryption of a check.</summary>
 /// <param name="Tls">The TLS settings; null for no encryption.</param>
 /// <param name="TlsRequired">The check fails if the target does not support encryption.</param>
-/// <param name="AskRole">The check also finds out which host is the primary.</param>
+/// <param name="QueriesRole">The check also finds out which host is the primary.</param>
 internal sealed record CheckAccess(
     ServerCredentials Credentials,
     string DbName,
     TlsClient? Tls = null,
     bool TlsRequired = false,
-    bool AskRole = false
+    bool QueriesRole = false
 )
 {
     /// <summary>
@@ -22,17 +22,17 @@ internal sealed record CheckAccess(
     internal bool MayLackDatabase { get; init; }
 
     /// <summary>The result of a failed login.</summary>
-    internal CheckResult Refused(LoginFailure failure)
+    internal CheckResult ToRejectedResult(LoginFailure failure)
     {
         // dcp has no password, or only a hash that the target's method cannot use.
         var message = failure.Reason is null
             ? failure.Message
             : $"user \"{Credentials.User}\" needs a plain-text password: set check_password";
-        return Refused(failure.ServerError, failure.ServerError?.Message ?? message);
+        return ToRejectedResult(failure.ServerError, failure.ServerError?.Message ?? message);
     }
 
-    /// <summary>The result of a login that the target has refused.</summary>
-    internal CheckResult Refused(ErrorFields? error, string message) =>
+    /// <summary>The result of a login that the target has rejected.</summary>
+    internal CheckResult ToRejectedResult(ErrorFields? error, string message) =>
         MayLackDatabase && error?.SqlState == SqlState.InvalidCatalogName
             ? CheckResult.Pass("L7OK", message) with
             {

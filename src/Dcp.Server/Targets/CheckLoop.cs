@@ -3,31 +3,32 @@ using Dcp.Net;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Checks one target repeatedly. The pause begins after each answer, so a slow target never gets two checks at once.
-/// Runs on one reactor; <see cref="Start"/>, <see cref="Stop"/> and <see cref="Hurry"/> may be called from any thread.
+/// Checks one target repeatedly. The pause begins after each response, so a slow target never gets two checks at once.
+/// Runs on one reactor; <see cref="Start"/>, <see cref="Stop"/> and <see cref="CheckSoon"/> may be called from any
+/// thread.
 /// </summary>
-/// <param name="ask">Runs one check. An exception is a bug and is passed to <paramref name="failed"/>; the loop
+/// <param name="check">Runs one check. An exception is a bug and is passed to <paramref name="onError"/>; the loop
 /// continues.</param>
-/// <param name="delay">The time until the next check.</param>
+/// <param name="getDelay">The time until the next check.</param>
 internal sealed class CheckLoop(
     Reactor reactor,
     string name,
-    Func<Task> ask,
-    Func<TimeSpan> delay,
-    Action<Exception> failed
+    Func<Task> check,
+    Func<TimeSpan> getDelay,
+    Action<Exception> onError
 )
 {
-    private readonly CheckRhythm _rhythm = new(name);
+    private readonly CheckSchedule _schedule = new(name);
     private ReactorTimer? _timer;
-    private bool _isAsking;
+    private bool _isChecking;
     private bool _isStopped;
-    private long _lastAsked = long.MinValue;
+    private long _lastCheckAt = long.MinValue;
 
     internal void Start() =>
         reactor.Post(() =>
         {
             if (!_isStopped)
-                _timer = reactor.Schedule(_rhythm.First(delay()), Ask);
+                _timer = reactor.Schedule(_schedule.GetInitialDelay(getDelay()), StartCheck);
         });
 
     internal void Stop() =>
@@ -41,34 +42,34 @@ internal sealed class CheckLoop(
     /// Runs the next check at once because of a suspected problem, unless it is due soon or the last one has just
     /// ended.
     /// </summary>
-    internal void Hurry() =>
+    internal void CheckSoon() =>
         reactor.Post(() =>
         {
-            if (_isStopped || _isAsking || _timer is not { IsPending: true })
+            if (_isStopped || _isChecking || _timer is not { IsPending: true })
                 return;
-            if (_lastAsked != long.MinValue && reactor.Elapsed(_lastAsked, reactor.Now) < delay() / 2)
+            if (_lastCheckAt != long.MinValue && reactor.Elapsed(_lastCheckAt, reactor.Now) < getDelay() / 2)
                 return;
             _timer.Cancel();
-            Ask();
+            StartCheck();
         });
 
-    private void Ask() => _ = AskAsync();
+    private void StartCheck() => _ = CheckAsync();
 
-    private async Task AskAsync()
+    private async Task CheckAsync()
     {
-        _isAsking = true;
-        _lastAsked = reactor.Now;
+        _isChecking = true;
+        _lastCheckAt = reactor.Now;
         try
         {
-            await ask();
+            await check();
         }
         catch (Exception exception)
         {
-            failed(exception);
+            onError(exception);
         }
 
-        _isAsking = false;
+        _isChecking = false;
         if (!_isStopped)
-            _timer = reactor.Schedule(_rhythm.After(delay()), Ask);
+            _timer = reactor.Schedule(_schedule.GetNextDelay(getDelay()), StartCheck);
     }
 }

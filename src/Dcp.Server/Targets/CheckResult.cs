@@ -3,13 +3,13 @@ namespace Dcp.Server.Targets;
 /// <summary>The result of one check.</summary>
 /// <param name="Code">HAProxy's code for the layer that was reached and the result, such as <c>L4CON</c> or
 /// <c>L7OK</c>.</param>
-/// <param name="Info">The target's answer or the error, at most one line.</param>
+/// <param name="Info">The target's response or the error, at most one line.</param>
 internal sealed record CheckResult(bool Passed, string Code, string Info)
 {
-    private const int LongestInfo = 200;
+    private const int MaxInfoLength = 200;
 
-    /// <summary>The facts that the target has reported about itself, if any.</summary>
-    internal HostFacts? Facts { get; init; }
+    /// <summary>The information that the target has reported about itself, if any.</summary>
+    internal HostInfo? HostInfo { get; init; }
 
     /// <summary>The target has refused to report its timeline.</summary>
     internal bool HidesTimeline { get; init; }
@@ -17,33 +17,33 @@ internal sealed record CheckResult(bool Passed, string Code, string Info)
     /// <summary>
     /// The target still serves existing connections, but is about to shut down and should get no new ones.
     /// </summary>
-    internal bool IsLeaving { get; init; }
+    internal bool IsShuttingDown { get; init; }
 
-    /// <summary>The code of the error with which the target has refused the login, if any.</summary>
+    /// <summary>The code of the error with which the target has rejected the login, if any.</summary>
     internal string? SqlState { get; init; }
 
     /// <summary>The target is up, but does not have the database (<see cref="CheckAccess.MayLackDatabase"/>).</summary>
     internal bool LacksDatabase { get; init; }
 
     /// <summary>The target has not answered, or is starting or stopping. No other login would get further.</summary>
-    internal bool IsAboutHost => !Passed && (Code != "L7STS" || SqlState == Wire.SqlState.CannotConnectNow);
+    internal bool IsHostFailure => !Passed && (Code != "L7STS" || SqlState == Wire.SqlState.CannotConnectNow);
 
     /// <summary>The duration of the check.</summary>
-    internal TimeSpan Took { get; init; }
+    internal TimeSpan Duration { get; init; }
 
-    internal DateTimeOffset At { get; init; }
+    internal DateTimeOffset CompletedAt { get; init; }
 
-    internal static CheckResult Pass(string code, string info = "") => new(true, code, OneLine(info));
+    internal static CheckResult Pass(string code, string info = "") => new(true, code, ToSingleLine(info));
 
-    internal static CheckResult Fail(string code, string info = "") => new(false, code, OneLine(info));
+    internal static CheckResult Fail(string code, string info = "") => new(false, code, ToSingleLine(info));
 
     /// <summary>
     /// Prepares a target's text for logs and tables: removes control characters, and limits the length.
     /// </summary>
-    internal static string OneLine(string text)
+    internal static string ToSingleLine(string text)
     {
-        var shown = text.Length <= LongestInfo ? text : text[..LongestInfo];
-        return string.Create(shown.Length, shown, static (line, from) =>
+        var truncated = text.Length <= MaxInfoLength ? text : text[..MaxInfoLength];
+        return string.Create(truncated.Length, truncated, static (line, from) =>
         {
             for (var i = 0; i < line.Length; i++)
                 line[i] = char.IsControl(from[i]) ? ' ' : from[i];

@@ -12,10 +12,10 @@ namespace Dcp.Server.Targets;
 /// </summary>
 internal sealed class DatabaseLogin : IDisposable
 {
-    private const int LongestMessage = 64 * 1024;
+    private const int MaxMessageLength = 64 * 1024;
 
     private readonly Connection _connection;
-    private readonly MessageAssembler _assembler = new(LongestMessage);
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
 
     internal DatabaseLogin(Connection connection, ServerCredentials credentials, ScramKeyCache keys)
     {
@@ -32,15 +32,15 @@ internal sealed class DatabaseLogin : IDisposable
     /// <summary>Handles the server's next message. Null if none has arrived.</summary>
     internal async ValueTask<LoginStep?> NextAsync()
     {
-        var step = Receive(out var toDerive);
-        if (toDerive is not null)
+        var step = Receive(out var scramChallenge);
+        if (scramChallenge is not null)
         {
             // The iterations of a SCRAM password take a millisecond or more, so they do not run on the reactor.
-            ArrayBufferWriter<byte> answer = new();
+            ArrayBufferWriter<byte> response = new();
             step = await _connection.Reactor.OffloadAsync(() =>
-                State.Receive((byte)BackendCode.Authentication, toDerive, answer)
+                State.Receive((byte)BackendCode.Authentication, scramChallenge, response)
             );
-            _connection.Write(answer.WrittenSpan);
+            _connection.Write(response.WrittenSpan);
         }
 
         _connection.Flush();
@@ -49,13 +49,13 @@ internal sealed class DatabaseLogin : IDisposable
 
     public void Dispose() => _assembler.Dispose();
 
-    private LoginStep? Receive(out byte[]? toDerive)
+    private LoginStep? Receive(out byte[]? scramChallenge)
     {
-        toDerive = null;
+        scramChallenge = null;
         var result = _assembler.Next(_connection.Input, out var consumed, out var type, out var body);
         LoginStep? step = null;
         if (result == AssembleResult.Message && State.WillDerive(type, body))
-            toDerive = body.ToArray();
+            scramChallenge = body.ToArray();
         else if (result == AssembleResult.Message)
             step = State.Receive(type, body, _connection);
         else if (result != AssembleResult.NeedMore)

@@ -7,36 +7,41 @@ internal static class Imbalance
 {
     /// <summary>
     /// The target with the largest surplus and the one that lacks most, if the first can lose a connection and the
-    /// second has room for it. Null if all have their share, with a difference of at most one. So moving connections
-    /// one at a time comes to an end.
+    /// second has capacity for it. Null if all have their share, with a difference of at most one. So moving
+    /// connections one at a time comes to an end.
     /// </summary>
-    internal static Excess? Find(ReadOnlySpan<Candidate> candidates)
+    internal static RebalanceMove? Find(ReadOnlySpan<Candidate> candidates)
     {
-        double weights = 0;
+        double totalWeight = 0;
         double connections = 0;
         foreach (var candidate in candidates)
         {
-            weights += candidate.Weight;
-            connections += candidate.Member.Active;
+            totalWeight += candidate.Weight;
+            connections += candidate.Target.ActiveCount;
         }
 
-        Member? from = null;
-        Member? to = null;
-        var most = 0.0;
-        var least = 0.0;
+        TargetState? from = null;
+        TargetState? to = null;
+        var maxSurplus = 0.0;
+        var minSurplus = 0.0;
         foreach (var candidate in candidates)
         {
-            var surplus = candidate.Member.Active - (connections * candidate.Weight / weights);
-            if (surplus > most)
-                (most, from) = (surplus, candidate.Member);
-            if (surplus < least)
-                (least, to) = (surplus, candidate.Member);
+            var surplus = candidate.Target.ActiveCount - (connections * candidate.Weight / totalWeight);
+            if (surplus > maxSurplus)
+                (maxSurplus, from) = (surplus, candidate.Target);
+            if (surplus < minSurplus)
+                (minSurplus, to) = (surplus, candidate.Target);
         }
 
         // The target that loses a connection must not have less afterwards than the other had before.
         return
-            from is not null && to is not null && most - least > 1 && most >= 0.5 && least <= -0.5 && most - 1 >= least
-            ? new Excess(from, to, Math.Max(1, (int)Math.Round(most)))
+            from is not null
+            && to is not null
+            && maxSurplus - minSurplus > 1
+            && maxSurplus >= 0.5
+            && minSurplus <= -0.5
+            && maxSurplus - 1 >= minSurplus
+            ? new RebalanceMove(from, to, Math.Max(1, (int)Math.Round(maxSurplus)))
             : null;
     }
 }

@@ -9,9 +9,9 @@ namespace Dcp.Server.Targets;
 /// </summary>
 internal static class NameLookup
 {
-    private static readonly OwnThread s_threads = new("dcp-dns", 64);
+    private static readonly BlockingCallRunner s_threads = new("dcp-dns", 64);
 
     /// <exception cref="System.Net.Sockets.SocketException">The name cannot be resolved.</exception>
-    internal static Task<IPAddress[]> AddressesAsync(string name) =>
+    internal static Task<IPAddress[]> GetAddressesAsync(string name) =>
         s_threads.RunAsync(() => Dns.GetHostAddresses(name));
 }

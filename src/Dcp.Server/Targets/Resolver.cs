@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Targets;
 
@@ -23,27 +23,27 @@ internal sealed class Resolver(
     /// Limit for the time that callers wait for a lookup. The lookup itself continues, and the next caller gets its
     /// result.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(6);
 
-    /// <summary>The limit for a name whose last lookup took longer than <see cref="s_patience"/>.</summary>
-    private static readonly TimeSpan s_leastPatience = TimeSpan.FromSeconds(1);
+    /// <summary>The limit for a name whose last lookup took longer than <see cref="s_timeout"/>.</summary>
+    private static readonly TimeSpan s_shortTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, (IPAddress[] Addresses, long At)> _known = new();
-    private readonly ConcurrentDictionary<string, Lazy<Task>> _running = new();
-    private readonly ConcurrentDictionary<string, bool> _late = new();
+    private readonly ConcurrentDictionary<string, (IPAddress[] Addresses, long ResolvedAt)> _cache = new();
+    private readonly ConcurrentDictionary<string, Lazy<Task>> _pendingLookups = new();
+    private readonly ConcurrentDictionary<string, bool> _slowNames = new();
 
     internal TimeSpan MaxTtl => maxTtl();
 
     /// <summary>The remembered names, with their addresses and the time for which these are still valid.</summary>
-    internal IEnumerable<(string Name, TimeSpan Left, IReadOnlyList<IPAddress> Addresses)> Known
+    internal IEnumerable<(string Name, TimeSpan Remaining, IReadOnlyList<IPAddress> Addresses)> CachedNames
     {
         get
         {
-            foreach (var (name, known) in _known)
+            foreach (var (name, cached) in _cache)
             {
-                var left = maxTtl() - clock.GetElapsedTime(known.At);
-                if (left > TimeSpan.Zero)
-                    yield return (name, left, known.Addresses);
+                var remaining = maxTtl() - clock.GetElapsedTime(cached.ResolvedAt);
+                if (remaining > TimeSpan.Zero)
+                    yield return (name, remaining, cached.Addresses);
             }
         }
     }
@@ -61,28 +61,28 @@ internal sealed class Resolver(
         // The operating system does not read an empty name as this host.
         if (target.Host.Length == 0)
             return [];
-        if (!_known.TryGetValue(target.Host, out var known) || clock.GetElapsedTime(known.At) > maxTtl())
+        if (!_cache.TryGetValue(target.Host, out var cached) || clock.GetElapsedTime(cached.ResolvedAt) > maxTtl())
         {
-            await AskAsync(target.Host);
-            _known.TryGetValue(target.Host, out known);
+            await WaitForLookupAsync(target.Host);
+            _cache.TryGetValue(target.Host, out cached);
         }
 
-        return Array.ConvertAll(known.Addresses ?? [], EndPoint (resolved) => new IPEndPoint(resolved, target.Port));
+        return Array.ConvertAll(cached.Addresses ?? [], EndPoint (resolved) => new IPEndPoint(resolved, target.Port));
     }
 
-    private async Task AskAsync(string name)
+    private async Task WaitForLookupAsync(string name)
     {
-        var look = _running.GetOrAdd(name, key => new Lazy<Task>(() => LookUpAsync(key))).Value;
-        if (look.IsCompleted)
+        var pending = _pendingLookups.GetOrAdd(name, key => new Lazy<Task>(() => LookUpAsync(key))).Value;
+        if (pending.IsCompleted)
             return;
         try
         {
-            await look.WaitAsync(_late.ContainsKey(name) ? s_leastPatience : s_patience, clock);
+            await pending.WaitAsync(_slowNames.ContainsKey(name) ? s_shortTimeout : s_timeout, clock);
         }
         catch (TimeoutException)
         {
-            _late[name] = true;
-            Failed(name, "no response from DNS");
+            _slowNames[name] = true;
+            ReportFailure(name, "no response from DNS");
         }
     }
 
@@ -90,28 +90,28 @@ internal sealed class Resolver(
     {
         try
         {
-            var addresses = await (lookup ?? NameLookup.AddressesAsync)(name).ConfigureAwait(false);
-            _known[name] = (addresses, clock.GetTimestamp());
-            if (log?.Problems.End(ProblemKind.Dns, name) == true)
+            var addresses = await (lookup ?? NameLookup.GetAddressesAsync)(name).ConfigureAwait(false);
+            _cache[name] = (addresses, clock.GetTimestamp());
+            if (log?.Problems.Resolve(ProblemKind.Dns, name) == true)
                 log.Note($"the host name {name} resolves again");
         }
         catch (Exception exception) when (exception is SocketException or ArgumentException)
         {
-            Failed(name, exception.Message);
+            ReportFailure(name, exception.Message);
 
             // Old addresses are kept as long as new ones. Otherwise every client that needs a server would wait for the
             // name server.
-            if (_known.TryGetValue(name, out var known))
-                _known[name] = (known.Addresses, clock.GetTimestamp());
+            if (_cache.TryGetValue(name, out var cached))
+                _cache[name] = (cached.Addresses, clock.GetTimestamp());
         }
         finally
         {
-            _late.TryRemove(name, out _);
-            _running.TryRemove(name, out _);
+            _slowNames.TryRemove(name, out _);
+            _pendingLookups.TryRemove(name, out _);
         }
     }
 
-    private void Failed(string name, string reason)
+    private void ReportFailure(string name, string reason)
     {
         var text = $"the host name {name} does not resolve: {reason}";
         if (log?.Problems.Add(ProblemKind.Dns, name, text) == true)

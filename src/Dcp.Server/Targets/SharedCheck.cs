@@ -1,13 +1,13 @@
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
-using Dcp.Server.Targets.Checks;
+using Dcp.Server.Targets.HealthChecks;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// Checks one address for all members that share it. Each round gives every member one result. That takes one check,
-/// for which the members provide their databases in turn, and another one for each group of databases that answers
+/// Checks one address for all targets that share it. Each round gives every target one result. That takes one check,
+/// for which the targets provide their databases in turn, and another one for each group of databases that answers
 /// differently. Runs on one reactor; its members may be called from any thread.
 /// </summary>
 internal sealed class SharedCheck
@@ -15,49 +15,49 @@ internal sealed class SharedCheck
     private readonly Reactor _reactor;
     private readonly PoolerLog _log;
     private readonly string _name;
-    private readonly List<CheckedMember> _members = [];
+    private readonly List<CheckSubscription> _subscriptions = [];
     private readonly CheckLoop? _checks;
     private readonly CheckLoop? _agentChecks;
 
-    /// <summary>The checks for the members that are due; null before the first round.</summary>
+    /// <summary>The checks for the targets that are due; null before the first round.</summary>
     private Task? _running;
-    private (AgentReply? Reply, CheckResult Result)? _agent;
-    private long _turns;
+    private (AgentReply? Reply, CheckResult Result)? _lastAgentReply;
+    private long _nextOrder;
 
-    /// <summary>The first member lends the checks its name.</summary>
-    internal SharedCheck(CheckKey key, TargetSet set, Member first)
+    /// <summary>The first target lends the checks its name.</summary>
+    internal SharedCheck(CheckKey key, TargetSet set, TargetState first)
     {
         var services = set.Services;
         (Key, _log, _name) = (key, services.Log, $"{set.Name}/{first.Name} {key.EndPoint}");
-        _reactor = services.Reactors[(int)(first.Key % (ulong)services.Reactors.Count)];
-        if (key.Config.IsOn)
-            _checks = new CheckLoop(_reactor, _name, RunRoundAsync, NextDelay, Report);
+        _reactor = services.Reactors[(int)(first.HashKey % (ulong)services.Reactors.Count)];
+        if (key.Config.IsEnabled)
+            _checks = new CheckLoop(_reactor, _name, RunRoundAsync, NextDelay, OnError);
         if (key.Config.AgentPort is not null)
             _agentChecks = new CheckLoop(
                 _reactor,
                 $"{_name} agent",
-                AskAgentAsync,
-                () => key.Config.AgentInter,
-                Report
+                QueryAgentAsync,
+                () => key.Config.AgentInterval,
+                OnError
             );
     }
 
     internal CheckKey Key { get; }
 
-    /// <summary>Adds a member. Its first result does not wait for the next round.</summary>
-    internal void Add(CheckedMember member) =>
+    /// <summary>Adds a target. Its first result does not wait for the next round.</summary>
+    internal void Add(CheckSubscription subscription) =>
         _reactor.Post(() =>
         {
-            _members.Add(member);
+            _subscriptions.Add(subscription);
             if (_running is not null)
                 _ = _log.WatchAsync(CheckDueAsync(), _name);
-            if (_agent is var (reply, result))
-                member.Observe(reply, result);
+            if (_lastAgentReply is var (reply, result))
+                subscription.Observe(reply, result);
         });
 
-    internal void Remove(CheckedMember member) => _reactor.Post(() => _members.Remove(member));
+    internal void Remove(CheckSubscription subscription) => _reactor.Post(() => _subscriptions.Remove(subscription));
 
-    /// <summary>Starts the rounds, after the first member was added.</summary>
+    /// <summary>Starts the rounds, after the first target was added.</summary>
     internal void Start()
     {
         _checks?.Start();
@@ -70,80 +70,91 @@ internal sealed class SharedCheck
         _agentChecks?.Stop();
     }
 
-    /// <summary>Gives this member the next turn, which begins early as <see cref="CheckLoop.Hurry"/> allows.</summary>
-    internal void Hurry(CheckedMember member)
+    /// <summary>
+    /// Gives this target the next turn, which begins early as <see cref="CheckLoop.CheckSoon"/> allows.
+    /// </summary>
+    internal void CheckSoon(CheckSubscription subscription)
     {
-        _reactor.Post(() => member.Turn = 0);
-        _checks?.Hurry();
+        _reactor.Post(() => subscription.LastUsedOrder = 0);
+        _checks?.CheckSoon();
     }
 
     /// <summary>Runs one check, within its time limit. Does not throw, whatever the target does.</summary>
-    private static Task<CheckResult> RunAsync(CheckCall call) =>
-        call.Config.Method.Kind switch
+    private static Task<CheckResult> RunAsync(CheckRequest request) =>
+        request.Config.Method.Kind switch
         {
-            CheckKind.Pgsql => PgsqlCheck.RunAsync(call),
-            CheckKind.Query => QueryCheck.RunAsync(call),
-            CheckKind.Http => HttpCheck.RunAsync(call),
-            _ => ConnectAsync(call),
+            CheckKind.Pgsql => PgsqlCheck.RunAsync(request),
+            CheckKind.Query => QueryCheck.RunAsync(request),
+            CheckKind.Http => HttpCheck.RunAsync(request),
+            _ => ConnectAsync(request),
         };
 
     /// <summary>Succeeds if the target accepts a connection.</summary>
-    private static async Task<CheckResult> ConnectAsync(CheckCall call)
+    private static async Task<CheckResult> ConnectAsync(CheckRequest request)
     {
-        var (line, failure) = await CheckLine.OpenAsync(call);
-        line?.Dispose();
+        var (check, failure) = await CheckConnection.OpenAsync(request);
+        check?.Dispose();
         return failure ?? CheckResult.Pass("L4OK");
     }
 
-    private void Report(Exception exception) => _log.InternalError(exception, _name);
+    private void OnError(Exception exception) => _log.InternalError(exception, _name);
 
-    private TimeSpan NextDelay() => _members.Min(member => member.Machine?.NextDelay) ?? Key.Config.Inter;
+    private TimeSpan NextDelay() =>
+        _subscriptions.Min(subscription => subscription.Health?.NextDelay) ?? Key.Config.Interval;
 
     private Task RunRoundAsync()
     {
-        _members.ForEach(member => member.IsDue = true);
+        _subscriptions.ForEach(subscription => subscription.IsDue = true);
         return CheckDueAsync();
     }
 
-    private Task CheckDueAsync() => _running is { IsCompleted: false } ? _running : _running = CheckInTurnAsync();
+    private Task CheckDueAsync() => _running is { IsCompleted: false } ? _running : _running = CheckSequentiallyAsync();
 
     /// <summary>Runs one check at a time, so that many databases cause no burst of logins.</summary>
-    private async Task CheckInTurnAsync()
+    private async Task CheckSequentiallyAsync()
     {
-        while (_members.Where(member => member.IsDue).MinBy(member => (member.LacksDatabase, member.Turn)) is { } next)
+        while (
+            _subscriptions
+                .Where(subscription => subscription.IsDue)
+                .MinBy(subscription => (subscription.LacksDatabase, subscription.LastUsedOrder))
+                is { } next
+        )
         {
-            next.Turn = ++_turns;
-            var access = next.Access with { AskRole = _members.Exists(member => member.AsksRole) };
-            var call = CallWith(access) with { WasReady = next.WasReady, HidesTimeline = next.HidesTimeline };
-            var began = _reactor.Clock.GetTimestamp();
-            var result = Timed(await RunAsync(call), began);
-            next.OnOwnResult(result);
-            foreach (var member in _members)
+            next.LastUsedOrder = ++_nextOrder;
+            var access = next.Access with
             {
-                if (member.IsDue && (member == next || member.Accepts(next, call, result)))
-                    member.Observe(result);
+                QueriesRole = _subscriptions.Exists(subscription => subscription.NeedsRole),
+            };
+            var request = CreateRequest(access) with { WasReady = next.WasReady, HidesTimeline = next.HidesTimeline };
+            var startedAt = _reactor.Clock.GetTimestamp();
+            var result = WithTiming(await RunAsync(request), startedAt);
+            next.OnOwnResult(result);
+            foreach (var subscription in _subscriptions)
+            {
+                if (subscription.IsDue && (subscription == next || subscription.CanShareResult(next, request, result)))
+                    subscription.Observe(result);
             }
         }
     }
 
-    private async Task AskAgentAsync()
+    private async Task QueryAgentAsync()
     {
-        if (_members is not [var first, ..])
+        if (_subscriptions is not [var first, ..])
             return;
-        var began = _reactor.Clock.GetTimestamp();
-        var (reply, result) = await AgentCheck.RunAsync(CallWith(first.Access));
-        _agent = (reply, result = Timed(result, began));
-        foreach (var member in _members)
-            member.Observe(reply, result);
+        var startedAt = _reactor.Clock.GetTimestamp();
+        var (reply, result) = await AgentCheck.RunAsync(CreateRequest(first.Access));
+        _lastAgentReply = (reply, result = WithTiming(result, startedAt));
+        foreach (var subscription in _subscriptions)
+            subscription.Observe(reply, result);
     }
 
-    private CheckCall CallWith(CheckAccess access) =>
+    private CheckRequest CreateRequest(CheckAccess access) =>
         new(_reactor, Key.EndPoint, Key.Target, Key.Config, access, Key.Proxy);
 
-    private CheckResult Timed(CheckResult result, long began) =>
+    private CheckResult WithTiming(CheckResult result, long startedAt) =>
         result with
         {
-            Took = _reactor.Clock.GetElapsedTime(began),
-            At = _reactor.Clock.GetUtcNow(),
+            Duration = _reactor.Clock.GetElapsedTime(startedAt),
+            CompletedAt = _reactor.Clock.GetUtcNow(),
         };
 }

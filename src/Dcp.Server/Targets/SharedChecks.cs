@@ -5,58 +5,58 @@ namespace Dcp.Server.Targets;
 
 /// <summary>
 /// The health checks of some sets of targets: one <see cref="SharedCheck"/> for each address, kind of check and login,
-/// however many databases use it. Any thread, under the lock of the member's set.
+/// however many databases use it. Any thread, under the lock of the target's set.
 /// </summary>
 internal sealed class SharedChecks
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<CheckKey, (SharedCheck Check, int Members)> _all = [];
+    private readonly Dictionary<CheckKey, (SharedCheck Check, int Subscribers)> _all = [];
 
-    /// <summary>Starts the checks of a member, if it should have some and does not have those yet.</summary>
-    internal void Start(TargetSet set, Member member)
+    /// <summary>Starts the checks of a target, if it should have some and does not have those yet.</summary>
+    internal void Start(TargetSet set, TargetState target)
     {
-        var (entry, config) = (member.Entry, member.Entry.Check);
-        if (set.IsStopped || member.EndPoint is not { } endPoint || member.Admin == AdminState.Maint)
+        var (entry, config) = (target.Entry, target.Entry.Check);
+        if (set.IsStopped || target.EndPoint is not { } endPoint || target.Admin == AdminState.Maint)
             return;
-        if (!config.IsOn && config.AgentPort is null)
+        if (!config.IsEnabled && config.AgentPort is null)
             return;
-        var access = set.Services.Access(entry);
+        var access = set.Services.GetAccess(entry);
         // The operator's own query may read tables, unless the same one runs in every database that clients name.
-        var isAboutDatabase = config.Query != CheckConfig.None.Query && !access.MayLackDatabase;
+        var isDatabaseSpecific = config.Query != CheckConfig.None.Query && !access.MayLackDatabase;
         CheckKey key = new(
             endPoint,
             entry.Target,
             config,
             entry.CheckProxy,
             config.Method.Kind is CheckKind.Pgsql or CheckKind.Query ? access.Credentials.User : null,
-            isAboutDatabase ? access.DbName : null
+            isDatabaseSpecific ? access.DbName : null
         );
-        if (member.Checks?.Check.Key == key)
+        if (target.CheckSubscription?.Check.Key == key)
             return;
-        Stop(member);
+        Stop(target);
         lock (_gate)
         {
-            var (check, members) = _all.GetValueOrDefault(key);
-            check ??= new SharedCheck(key, set, member);
-            _all[key] = (check, members + 1);
-            check.Add(member.Checks = new CheckedMember(check, set, member));
-            if (members == 0)
+            var (check, subscribers) = _all.GetValueOrDefault(key);
+            check ??= new SharedCheck(key, set, target);
+            _all[key] = (check, subscribers + 1);
+            check.Add(target.CheckSubscription = new CheckSubscription(check, set, target));
+            if (subscribers == 0)
                 check.Start();
         }
     }
 
-    /// <summary>Stops the checks of a member.</summary>
-    internal void Stop(Member member)
+    /// <summary>Stops the checks of a target.</summary>
+    internal void Stop(TargetState target)
     {
-        if (member.Checks is not { Check: var check } leaving)
+        if (target.CheckSubscription is not { Check: var check } subscription)
             return;
-        member.Checks = null;
+        target.CheckSubscription = null;
         lock (_gate)
         {
-            check.Remove(leaving);
-            if (_all[check.Key].Members is > 1 and var members)
+            check.Remove(subscription);
+            if (_all[check.Key].Subscribers is > 1 and var subscribers)
             {
-                _all[check.Key] = (check, members - 1);
+                _all[check.Key] = (check, subscribers - 1);
                 return;
             }
 
@@ -66,9 +66,9 @@ internal sealed class SharedChecks
     }
 }
 
-/// <summary>The properties that members must have in common to share a check.</summary>
+/// <summary>The properties that targets must have in common to share a check.</summary>
 /// <param name="User">Null if the check does not log in.</param>
-/// <param name="DbName">Null if the check may log in to the database of any of the members.</param>
+/// <param name="DbName">Null if the check may log in to the database of any of the targets.</param>
 internal sealed record CheckKey(
     EndPoint EndPoint,
     Target Target,

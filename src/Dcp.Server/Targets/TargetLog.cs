@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Targets;
 
@@ -7,34 +7,34 @@ internal static class TargetLog
 {
     /// <summary>Logs the role that a host has reported.</summary>
     /// <param name="before">The host's last role; null if unknown.</param>
-    internal static void LogRole(PoolerLog log, TargetSet set, Member member, TargetRole? before)
+    internal static void LogRole(PoolerLog log, TargetSet set, TargetState target, TargetRole? before)
     {
-        var successor = member.Successor;
-        if (successor is not null && !ReferenceEquals(successor, member.LoggedSuccessor))
+        var successor = target.Successor;
+        if (successor is not null && !ReferenceEquals(successor, target.LoggedSuccessor))
             log.Warn(
-                $"server {set.Name}/{member.Name} claims to be the primary{On(member)}, "
-                    + $"but {successor.Name} has replaced it{On(successor)}: it gets no connections"
+                $"server {set.Name}/{target.Name} claims to be the primary{FormatTimeline(target)}, "
+                    + $"but {successor.Name} has replaced it{FormatTimeline(successor)}: it gets no connections"
             );
-        member.LoggedSuccessor = successor;
-        if (successor is null && before is { } old && member.Role is { } now && old.InRecovery != now.InRecovery)
-            log.Note($"server {set.Name}/{member.Name} is now a {now.Word}{On(member)}");
+        target.LoggedSuccessor = successor;
+        if (successor is null && before is { } old && target.Role is { } now && old.InRecovery != now.InRecovery)
+            log.Note($"server {set.Name}/{target.Name} is now a {now.Label}{FormatTimeline(target)}");
     }
 
-    private static string On(Member member) =>
-        member.Facts is { Timeline: > 0 and var timeline } ? $" (timeline {timeline})" : "";
+    private static string FormatTimeline(TargetState target) =>
+        target.HostInfo is { Timeline: > 0 and var timeline } ? $" (timeline {timeline})" : "";
 
-    internal static void Tell(PoolerLog log, TargetSet set, Member member, CheckResult result)
+    internal static void LogHealthChange(PoolerLog log, TargetSet set, TargetState target, CheckResult result)
     {
         var (active, backup) = (
             set.Members.Count(other => other.IsUp && !other.Entry.Backup),
             set.Members.Count(other => other.IsUp && other.Entry.Backup)
         );
-        var who = $"{set.Name}/{member.Name}";
-        var took = (long)result.Took.TotalMilliseconds;
-        if (member.IsUp)
-            log.TargetUp(who, result.Code, result.Info, took, active, backup, member.Active);
+        var name = $"{set.Name}/{target.Name}";
+        var milliseconds = (long)result.Duration.TotalMilliseconds;
+        if (target.IsUp)
+            log.TargetUp(name, result.Code, result.Info, milliseconds, active, backup, target.ActiveCount);
         else
-            log.TargetDown(who, result.Code, result.Info, took, active, backup, member.Active);
+            log.TargetDown(name, result.Code, result.Info, milliseconds, active, backup, target.ActiveCount);
         if (active + backup == 0)
             log.NoTarget(set.Name);
     }

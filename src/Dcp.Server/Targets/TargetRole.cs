@@ -11,32 +11,32 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// Asks for the role on older servers, which do not report it at login. Two cells with PostgreSQL's booleans as
     /// text.
     /// </summary>
-    internal const string Question =
+    internal const string RoleSql =
         "SELECT pg_catalog.pg_is_in_recovery()::text, pg_catalog.current_setting('default_transaction_read_only')";
 
     /// <summary>Asks for the source of a session's value of <c>default_transaction_read_only</c>.</summary>
-    internal const string ReadOnlySource =
+    internal const string ReadOnlySourceSql =
         "SELECT source FROM pg_catalog.pg_settings WHERE name = 'default_transaction_read_only'";
 
     /// <summary>
-    /// The mode of dcp's own transactions on a standby, which refuses every query of a role whose transactions are
+    /// The mode of dcp's own transactions on a standby, which rejects every query of a role whose transactions are
     /// serializable by default.
     /// </summary>
     private const string StandbyMode = "ISOLATION LEVEL READ COMMITTED";
 
     internal const string BeginOnStandby = $"BEGIN {StandbyMode}";
 
-    internal const string Recovery = "in_hot_standby";
+    internal const string InHotStandby = "in_hot_standby";
     internal const string ReadOnlyDefault = "default_transaction_read_only";
 
-    internal string Word =>
+    internal string Label =>
         InRecovery ? "standby"
         : ReadOnly ? "read-only"
         : "primary";
 
     /// <summary>The role is sufficient for this <c>target_session_attrs</c>. prefer-standby accepts any.</summary>
-    internal bool Satisfies(SessionAttrs attrs) =>
-        attrs switch
+    internal bool Satisfies(SessionAttrs requiredRole) =>
+        requiredRole switch
         {
             SessionAttrs.ReadWrite => !InRecovery && !ReadOnly,
             SessionAttrs.ReadOnly => InRecovery || ReadOnly,
@@ -49,13 +49,13 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// The role according to the parameters reported at login (PostgreSQL 14, CockroachDB 26.3); null if the server has
     /// to be asked.
     /// </summary>
-    internal static TargetRole? Of(IEnumerable<KeyValuePair<string, string>> reported)
+    internal static TargetRole? FromParameters(IEnumerable<KeyValuePair<string, string>> reported)
     {
         string? recovery = null;
         string? readOnly = null;
         foreach (var (name, value) in reported)
         {
-            if (name == Recovery)
+            if (name == InHotStandby)
                 recovery = value;
             else if (name == ReadOnlyDefault)
                 readOnly = value;
@@ -65,15 +65,15 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     }
 
     /// <summary>
-    /// According to the answer to <see cref="ReadOnlySource"/>, the value was set for the user, not for the host or the
-    /// database.
+    /// According to the response to <see cref="ReadOnlySourceSql"/>, the value was set for the user, not for the host
+    /// or the database.
     /// </summary>
-    internal static bool IsUsersOwn(string source) => source is "user" or "database user";
+    internal static bool IsUserLevelSource(string source) => source is "user" or "database user";
 
     /// <summary>
     /// Lets a standby run these statements outside of a transaction block, whatever the role's default.
     /// </summary>
-    internal static string ForStandby(string sql) => $"SET TRANSACTION {StandbyMode};{sql}";
+    internal static string WrapForStandby(string sql) => $"SET TRANSACTION {StandbyMode};{sql}";
 
     internal static TargetRole Parse(string recovery, string readOnly) => new(IsOn(recovery), IsOn(readOnly));
 

@@ -3,58 +3,60 @@ using Dcp.Server.Config;
 
 namespace Dcp.Server.Targets;
 
-/// <content>The members and their state: configuration, names, health checks, and operators' commands.</content>
+/// <content>The targets and their state: configuration, names, health checks, and operators' commands.</content>
 internal sealed partial class TargetSet
 {
     /// <summary>Time limit of a new connection for the lookup of a name that was known before.</summary>
-    private static readonly TimeSpan s_longestLookup = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_lookupTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TargetServices _services;
     private Task? _resolving;
-    private bool _hasNames;
+    private bool _hasHostNames;
     private long? _resolvedAt;
     private bool _isStarted;
 
     /// <summary>
-    /// Applies a changed configuration. Members whose target is unchanged keep their state and connections.
+    /// Applies a changed configuration. Targets whose address is unchanged keep their state and connections.
     /// </summary>
     internal void Configure(BalanceChoice choice, IReadOnlyList<TargetEntry> entries, bool allBackups)
     {
         lock (_gate)
         {
-            Choice = choice;
+            Balance = choice;
             _allBackups = allBackups;
             _entries = entries;
-            _hasNames = entries.Any(entry => !entry.Target.IsUnix && !IPAddress.TryParse(entry.Target.Host, out _));
-            List<Member> members = [];
+            _hasHostNames = entries.Any(entry => !entry.Target.IsUnix && !IPAddress.TryParse(entry.Target.Host, out _));
+            List<TargetState> members = [];
             foreach (var entry in entries)
             {
-                var known = Same(entry, entries);
-                foreach (var member in known)
+                var existing = FindExisting(entry, entries);
+                foreach (var targetState in existing)
                 {
-                    if (member.Configure(entry))
-                        _services.Checks.Stop(member);
+                    if (targetState.Configure(entry))
+                        _services.Checks.Stop(targetState);
                 }
 
-                members.AddRange(known.Length > 0 ? known : [New(entry, FixedAddress(entry.Target))]);
+                members.AddRange(
+                    existing.Length > 0 ? existing : [CreateTarget(entry, GetLiteralAddress(entry.Target))]
+                );
             }
 
-            Replace(members);
+            ReplaceMembers(members);
         }
 
-        _services.Watches?.Leave(this, isAlways: false);
+        _services.LagMonitors?.Unsubscribe(this, force: false);
     }
 
     /// <summary>The checks were stopped for good.</summary>
     internal bool IsStopped { get; private set; }
 
-    internal LagMeasuring Lag { get; }
+    internal LagSubscription Lag { get; }
 
     internal TargetServices Services => _services;
 
-    internal bool WantsRole => _attrs != SessionAttrs.Any;
+    internal bool RequiresRole => _requiredRole != SessionAttrs.Any;
 
-    internal bool WantsPrimary => _attrs is SessionAttrs.Primary or SessionAttrs.ReadWrite;
+    internal bool RequiresPrimary => _requiredRole is SessionAttrs.Primary or SessionAttrs.ReadWrite;
 
     /// <summary>Starts the checks. Any thread; only once.</summary>
     internal void Start()
@@ -62,11 +64,11 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             _isStarted = true;
-            foreach (var member in _members)
-                _services.Checks.Start(this, member);
+            foreach (var targetState in _members)
+                _services.Checks.Start(this, targetState);
         }
 
-        if (_hasNames && _entries.Any(entry => entry.Check.IsOn))
+        if (_hasHostNames && _entries.Any(entry => entry.Check.IsEnabled))
             _ = RefreshAsync();
     }
 
@@ -82,12 +84,12 @@ internal sealed partial class TargetSet
     }
 
     /// <summary>
-    /// Updates the members to the present addresses of their names, if the last lookup is too old. Callers wait for an
+    /// Updates the targets to the current addresses of their names, if the last lookup is too old. Callers wait for an
     /// unresponsive name server only the first time. Later, the old addresses are used.
     /// </summary>
     internal Task RefreshAsync()
     {
-        if (!_hasNames)
+        if (!_hasHostNames)
             return Task.CompletedTask;
         lock (_gate)
         {
@@ -97,105 +99,108 @@ internal sealed partial class TargetSet
         }
 
         async Task WaitAsync(Task resolving) =>
-            await resolving.WaitAsync(s_longestLookup, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await resolving.WaitAsync(s_lookupTimeout, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
-    /// Updates the members of names that are checked or have connections, and measures lag. Called often.
+    /// Updates the targets of names that are checked or have connections, and measures lag. Called often.
     /// </summary>
-    internal void Care()
+    internal void OnHeartbeat()
     {
-        Lag.Care();
-        if (!_hasNames || !_isStarted || IsStopped)
+        Lag.OnHeartbeat();
+        if (!_hasHostNames || !_isStarted || IsStopped)
             return;
-        var isOld = _resolvedAt is { } at && Clock.GetElapsedTime(at) > _services.Resolver.MaxTtl;
-        if (_entries.Any(entry => entry.Check.IsOn) || (isOld && Array.Exists(_members, member => member.Active > 0)))
+        var isStale = _resolvedAt is { } at && Clock.GetElapsedTime(at) > _services.Resolver.MaxTtl;
+        if (
+            _entries.Any(entry => entry.Check.IsEnabled)
+            || (isStale && Array.Exists(_members, targetState => targetState.ActiveCount > 0))
+        )
             _ = RefreshAsync();
     }
 
     /// <summary>
     /// Changes the state or weight of a target, for all its addresses. False if there is no such name.
     /// </summary>
-    internal bool Set(string name, AdminState? state, Func<TargetEntry, double>? weight)
+    internal bool TrySetAdmin(string name, AdminState? state, Func<TargetEntry, double>? weight)
     {
-        var changed = Array.FindAll(_members, member => member.Name == name);
+        var changed = Array.FindAll(_members, targetState => targetState.Name == name);
         lock (_gate)
         {
-            foreach (var member in changed)
+            foreach (var targetState in changed)
             {
                 if (weight is not null)
                 {
-                    member.GivenWeight = weight(member.Entry);
-                    IsSettling = true;
+                    targetState.WeightOverride = weight(targetState.Entry);
+                    NeedsRebalance = true;
                 }
 
-                if (state is not { } wanted || wanted == member.Admin)
+                if (state is not { } newState || newState == targetState.Admin)
                     continue;
-                if (wanted == AdminState.Ready)
-                    CameBack(member);
-                member.Admin = wanted;
+                if (newState == AdminState.Ready)
+                    OnRecovered(targetState);
+                targetState.Admin = newState;
                 // A host in maintenance does not count as a newer primary.
-                if (wanted == AdminState.Maint)
+                if (newState == AdminState.Maint)
                 {
-                    _services.Checks.Stop(member);
-                    Known.Forget(member);
+                    _services.Checks.Stop(targetState);
+                    Topology.Remove(targetState);
                 }
                 else
-                    _services.Checks.Start(this, member);
+                    _services.Checks.Start(this, targetState);
             }
 
-            See();
+            UpdateUptime();
         }
 
-        foreach (var member in changed)
-            _services.Changed?.Invoke(member);
+        foreach (var targetState in changed)
+            _services.OnChanged?.Invoke(targetState);
         return changed.Length > 0;
     }
 
-    private static EndPoint? FixedAddress(Target target) =>
+    private static EndPoint? GetLiteralAddress(Target target) =>
         (EndPoint?)target.SocketEndPoint
         ?? (IPAddress.TryParse(target.Host, out var address) ? new IPEndPoint(address, target.Port) : null);
 
-    /// <param name="other">Another address of the target. What an operator has set holds for all of them.</param>
-    private Member New(TargetEntry entry, EndPoint? endPoint, Member? other = null)
+    /// <param name="sibling">Another address of the target. What an operator has set holds for all of them.</param>
+    private TargetState CreateTarget(TargetEntry entry, EndPoint? endPoint, TargetState? sibling = null)
     {
-        Member member = new(entry, endPoint, Clock, Known);
-        if (other is not null)
-            (member.Admin, member.GivenWeight) = (other.Admin, other.GivenWeight);
-        return member;
+        TargetState targetState = new(entry, endPoint, Clock, Topology);
+        if (sibling is not null)
+            (targetState.Admin, targetState.WeightOverride) = (sibling.Admin, sibling.WeightOverride);
+        return targetState;
     }
 
     /// <summary>
-    /// The existing members for an entry. A member may have had another name, because a host's name includes the port
+    /// The existing targets for an entry. A target may have had another name, because a host's name includes the port
     /// while there are two entries with the same host. Under the lock.
     /// </summary>
-    private Member[] Same(TargetEntry entry, IReadOnlyList<TargetEntry> entries)
+    private TargetState[] FindExisting(TargetEntry entry, IReadOnlyList<TargetEntry> entries)
     {
-        var there = Array.FindAll(_members, member => member.Entry.Target == entry.Target);
-        var named = Array.FindAll(there, member => member.Name == entry.Name);
-        return named.Length > 0
-            ? named
-            : Array.FindAll(there, member => !entries.Any(other => other.Name == member.Name));
+        var sameAddress = Array.FindAll(_members, targetState => targetState.Entry.Target == entry.Target);
+        var sameName = Array.FindAll(sameAddress, targetState => targetState.Name == entry.Name);
+        return sameName.Length > 0
+            ? sameName
+            : Array.FindAll(sameAddress, targetState => !entries.Any(sibling => sibling.Name == targetState.Name));
     }
 
-    /// <summary>Replaces the list of members. Under the lock.</summary>
-    private void Replace(List<Member> members)
+    /// <summary>Replaces the list of targets. Under the lock.</summary>
+    private void ReplaceMembers(List<TargetState> members)
     {
-        foreach (var gone in _members.Except(members))
-            _services.Checks.Stop(gone);
+        foreach (var removed in _members.Except(members))
+            _services.Checks.Stop(removed);
         if (_isStarted)
         {
-            foreach (var member in members)
-                _services.Checks.Start(this, member);
+            foreach (var targetState in members)
+                _services.Checks.Start(this, targetState);
         }
 
         if (_candidates.Length < members.Count)
             _candidates = new Candidate[members.Count];
         if (_members.Length > 0 && members.Except(_members).Any())
-            IsSettling = true;
+            NeedsRebalance = true;
         Volatile.Write(ref _members, [.. members]);
-        Known.Configure(_attrs, members);
-        See();
+        Topology.Configure(_requiredRole, members);
+        UpdateUptime();
     }
 
     private async Task ResolveAsync()
@@ -208,154 +213,167 @@ internal sealed partial class TargetSet
             _resolvedAt = Clock.GetTimestamp();
             if (!ReferenceEquals(entries, _entries))
                 return;
-            var before = _members.ToLookup(member => member.Name);
-            List<Member> members = [];
+            var before = _members.ToLookup(targetState => targetState.Name);
+            List<TargetState> members = [];
             foreach (var (entry, endPoints) in entries.Zip(found))
             {
                 // If a lookup fails now, the name keeps its old addresses.
-                Member[] known = [.. before[entry.Name].Where(member => ReferenceEquals(member.Entry, entry))];
+                TargetState[] existing =
+                [
+                    .. before[entry.Name].Where(targetState => ReferenceEquals(targetState.Entry, entry)),
+                ];
                 if (endPoints.Count == 0)
-                    members.AddRange(known);
+                    members.AddRange(existing);
                 else
                     members.AddRange(
                         endPoints
                             .Distinct()
                             .Select(endPoint =>
-                                Array.Find(known, member => endPoint.Equals(member.EndPoint))
-                                ?? New(entry, endPoint, known.FirstOrDefault())
+                                Array.Find(existing, targetState => endPoint.Equals(targetState.EndPoint))
+                                ?? CreateTarget(entry, endPoint, existing.FirstOrDefault())
                             )
                     );
             }
 
             if (members.SequenceEqual(_members))
                 return;
-            Member[] gone = [.. _members.Except(members).Where(member => member.EndPoint is not null)];
-            Replace(members);
-            if (gone.Length > 0 && _services.Gone is { } leave)
-                _services.Reactors[0].Post(() => Array.ForEach(gone, leave));
+            TargetState[] removed =
+            [
+                .. _members.Except(members).Where(targetState => targetState.EndPoint is not null),
+            ];
+            ReplaceMembers(members);
+            if (removed.Length > 0 && _services.OnAddressRemoved is { } onRemoved)
+                _services.Reactors[0].Post(() => Array.ForEach(removed, onRemoved));
         }
     }
 
     /// <summary>Handles the result of a check.</summary>
-    internal void Observe(Member member, HealthMachine machine, CheckResult result)
+    internal void Observe(TargetState targetState, HealthTracker health, CheckResult result)
     {
-        // The result is ignored if the member was taken out of service or got another kind of check meanwhile.
-        if (member.Admin == AdminState.Maint || !ReferenceEquals(machine, member.Machine))
+        // The result is ignored if the target was taken out of service or got another kind of check meanwhile.
+        if (targetState.Admin == AdminState.Maint || !ReferenceEquals(health, targetState.Health))
             return;
-        var wasFailing = machine.Report.Last is { Passed: false };
-        var change = machine.Observe(result);
-        member.HidesTimeline |= result.HidesTimeline;
-        var isNews = result.Facts is { } facts ? Learn(member, facts) : wasFailing && result.Passed && Forget(member);
+        var wasFailing = health.Report.Last is { Passed: false };
+        var change = health.Observe(result);
+        targetState.HidesTimeline |= result.HidesTimeline;
+        var hasChanged = result.HostInfo is { } info
+            ? UpdateHostInfo(targetState, info)
+            : wasFailing && result.Passed && ClearHostInfo(targetState);
         if (result.Passed)
-            isNews |= Leaving(member, result.IsLeaving, $"{result.Code} {result.Info}");
+            hasChanged |= SetShuttingDown(targetState, result.IsShuttingDown, $"{result.Code} {result.Info}");
         if (change == HealthChange.WentUp)
         {
             lock (_gate)
             {
-                CameBack(member);
-                member.Failures = 0;
-                member.AvoidUntil = 0;
+                OnRecovered(targetState);
+                targetState.ConsecutiveFailures = 0;
+                targetState.AvoidUntil = 0;
             }
         }
 
         if (change != HealthChange.None)
         {
-            See();
-            if (member.Successor is null)
-                TargetLog.Tell(_services.Log, this, member, result);
+            UpdateUptime();
+            if (targetState.Successor is null)
+                TargetLog.LogHealthChange(_services.Log, this, targetState, result);
         }
 
-        if (change != HealthChange.None || isNews)
-            _services.Changed?.Invoke(member);
-        if (result.Facts is not { Role.ReadOnly: var isReadOnly })
+        if (change != HealthChange.None || hasChanged)
+            _services.OnChanged?.Invoke(targetState);
+        if (result.HostInfo is not { Role.ReadOnly: var isReadOnly })
             return;
-        var wasReadOnly = member.IsReadOnlyByDefault;
-        member.IsReadOnlyByDefault = isReadOnly;
+        var wasReadOnly = targetState.IsReadOnlyByDefault;
+        targetState.IsReadOnlyByDefault = isReadOnly;
         if (wasReadOnly is { } before && before != isReadOnly)
-            _services.Reconfigured?.Invoke();
+            _services.OnReconfigured?.Invoke();
     }
 
-    /// <summary>Notes the facts that a host has reported. True if they are new.</summary>
-    internal bool Learn(Member member, HostFacts facts)
+    /// <summary>Records the information that a host has reported. True if they are new.</summary>
+    internal bool UpdateHostInfo(TargetState targetState, HostInfo info)
     {
-        var before = member.Facts;
-        var isNews = Known.Learn(member, facts);
-        TargetLog.LogRole(_services.Log, this, member, before?.Role);
-        if (isNews)
-            See();
-        return isNews;
+        var before = targetState.HostInfo;
+        var hasChanged = Topology.Update(targetState, info);
+        TargetLog.LogRole(_services.Log, this, targetState, before?.Role);
+        if (hasChanged)
+            UpdateUptime();
+        return hasChanged;
     }
 
-    /// <summary>Forgets the facts about a host, because they may have changed. True if there were any.</summary>
-    private bool Forget(Member member)
+    /// <summary>Forgets the information about a host, because they may have changed. True if there were any.</summary>
+    private bool ClearHostInfo(TargetState targetState)
     {
-        if (member.Facts is null)
+        if (targetState.HostInfo is null)
             return false;
-        Known.Forget(member);
-        See();
+        Topology.Remove(targetState);
+        UpdateUptime();
         return true;
     }
 
     /// <summary>
-    /// Notes whether a member has announced its shutdown. True if that is new. A single address is never drained: there
-    /// is no other, and it may be a proxy in front of many nodes, of which only one is shutting down.
+    /// Records whether a target has announced its shutdown. True if that is new. A single address is never drained:
+    /// there is no other, and it may be a proxy in front of many nodes, of which only one is shutting down.
     /// </summary>
-    private bool Leaving(Member member, bool isLeaving, string reason)
+    private bool SetShuttingDown(TargetState targetState, bool isShuttingDown, string reason)
     {
         lock (_gate)
         {
-            isLeaving &= _members.Length > 1;
-            if (member.IsLeaving == isLeaving)
+            isShuttingDown &= _members.Length > 1;
+            if (targetState.IsShuttingDown == isShuttingDown)
                 return false;
-            member.IsLeaving = isLeaving;
-            if (!isLeaving)
-                CameBack(member);
-            See();
+            targetState.IsShuttingDown = isShuttingDown;
+            if (!isShuttingDown)
+                OnRecovered(targetState);
+            UpdateUptime();
         }
 
-        _services.Log.TargetLeaving($"{Name}/{member.Name}", isLeaving ? "DRAIN" : "READY", reason, member.Active);
+        _services.Log.TargetLeaving(
+            $"{Name}/{targetState.Name}",
+            isShuttingDown ? "DRAIN" : "READY",
+            reason,
+            targetState.ActiveCount
+        );
         return true;
     }
 
-    /// <summary>Handles a reply of a member's agent.</summary>
-    internal void Observe(Member member, AgentReply reply)
+    /// <summary>Handles a reply of a target's agent.</summary>
+    internal void Observe(TargetState targetState, AgentReply reply)
     {
-        var (wasUp, wasOpen, hadRoom) = (member.IsUp, member.IsOpen, member.HasRoom);
-        member.Agent = reply.After(member.Agent);
-        if (wasUp == member.IsUp && wasOpen == member.IsOpen)
+        var (wasUp, wasAvailable, hadCapacity) = (targetState.IsUp, targetState.IsAvailable, targetState.HasCapacity);
+        targetState.Agent = reply.MergeWith(targetState.Agent);
+        if (wasUp == targetState.IsUp && wasAvailable == targetState.IsAvailable)
         {
-            // Clients may be waiting for the room.
-            if (!hadRoom && member.HasRoom)
-                _services.Changed?.Invoke(member);
+            // Clients may be waiting for the capacity.
+            if (!hadCapacity && targetState.HasCapacity)
+                _services.OnChanged?.Invoke(targetState);
             return;
         }
 
-        if (member.IsOpen)
+        if (targetState.IsAvailable)
         {
             lock (_gate)
-                CameBack(member);
+                OnRecovered(targetState);
         }
 
-        See();
-        _services.Log.TargetByAgent(
-            $"{Name}/{member.Name}",
-            member.IsUp
-                ? member.IsOpen
+        UpdateUptime();
+        _services.Log.TargetChangedByAgent(
+            $"{Name}/{targetState.Name}",
+            targetState.IsUp
+                ? targetState.IsAvailable
                     ? "UP"
                     : "DRAIN"
                 : "DOWN"
         );
-        _services.Changed?.Invoke(member);
+        _services.OnChanged?.Invoke(targetState);
     }
 
-    /// <summary>Updates the times for up and down after a change, which may affect several members.</summary>
-    private void See()
+    /// <summary>Updates the times for up and down after a change, which may affect several targets.</summary>
+    private void UpdateUptime()
     {
         lock (_gate)
         {
-            foreach (var member in _members)
-                member.See();
-            Uptime.See(Array.Exists(_members, member => member.IsOpen));
+            foreach (var targetState in _members)
+                targetState.UpdateUptime();
+            Uptime.Update(Array.Exists(_members, targetState => targetState.IsAvailable));
         }
     }
 }

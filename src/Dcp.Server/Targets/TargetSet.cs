@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Targets;
 
@@ -14,14 +14,14 @@ internal sealed partial class TargetSet
     /// Time for which other targets are preferred after a failed connection. It doubles with each further failure, up
     /// to 8 s.
     /// </summary>
-    private static readonly TimeSpan s_avoidFirst = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_initialAvoidTime = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly Random _random;
-    private Member[] _members = [];
+    private TargetState[] _members = [];
     private Candidate[] _candidates = [];
     private IReadOnlyList<TargetEntry> _entries = [];
-    private SessionAttrs _attrs;
+    private SessionAttrs _requiredRole;
     private bool _allBackups;
     private long _order;
 
@@ -29,277 +29,286 @@ internal sealed partial class TargetSet
     internal TargetSet(
         string name,
         TargetServices services,
-        BalanceChoice choice,
+        BalanceChoice balance,
         IReadOnlyList<TargetEntry> entries,
         Random? random = null
     )
     {
         Name = name;
         _services = services;
-        Lag = new LagMeasuring(this, services);
+        Lag = new LagSubscription(this, services);
         Rate = new RateCounter(Clock);
         Uptime = new Uptime(Clock);
         _random = random ?? Random.Shared;
-        Configure(choice, entries, allBackups: false);
+        Configure(balance, entries, allBackups: false);
     }
 
     internal string Name { get; }
 
-    internal BalanceChoice Choice { get; private set; }
+    internal BalanceChoice Balance { get; private set; }
 
-    /// <summary>The members in the order of the configuration. Each change creates a new array.</summary>
-    internal IReadOnlyList<Member> Members => Volatile.Read(ref _members);
+    /// <summary>The targets in the order of the configuration. Each change creates a new array.</summary>
+    internal IReadOnlyList<TargetState> Members => Volatile.Read(ref _members);
 
     /// <summary>The state of the database's hosts.</summary>
-    internal KnownHosts Known { get; } = new();
+    internal TopologyTracker Topology { get; } = new();
 
     /// <summary>Time since which clients wait for a host with the required role (timestamp), or null.</summary>
-    internal long? ShortSince { get; set; }
+    internal long? ShortageSince { get; set; }
 
     /// <summary>The rate of connections per second.</summary>
     internal RateCounter Rate { get; }
 
-    /// <summary>The set is up while at least one member may get new connections.</summary>
+    /// <summary>The set is up while at least one target may get new connections.</summary>
     internal Uptime Uptime { get; }
 
-    /// <summary>The largest number of simultaneous connections, over all members.</summary>
+    /// <summary>The largest number of simultaneous connections, over all targets.</summary>
     internal int Peak { get; private set; }
 
     private TimeProvider Clock => _services.Clock;
 
     /// <summary>
-    /// Chooses a member and counts a connection to it, which the caller gives back. Null if there is none. If
-    /// <paramref name="isFull"/> is true, the only reason is a lack of room, so that waiting helps.
+    /// Chooses a target and counts a connection to it, which the caller releases. Null if there is none. If
+    /// <paramref name="isFull"/> is true, the only reason is a lack of capacity, so that waiting helps.
     /// </summary>
-    internal Member? Choose(BalanceRequest request, out bool isFull)
+    internal TargetState? Acquire(BalanceRequest request, out bool isFull)
     {
         lock (_gate)
         {
-            var count = Gather(request, backups: false, out isFull);
+            var count = CollectCandidates(request, backups: false, out isFull);
             if (count == 0 && !isFull)
-                count = Gather(request, backups: true, out isFull);
+                count = CollectCandidates(request, backups: true, out isFull);
             if (count == 0)
                 return null;
             var candidates = _candidates.AsSpan(0, count);
             var chosen =
-                count == 1 ? candidates[0].Member
-                : request.Fill ? Policies.LeastConn(candidates)
-                : Policies.Choose(Choice, candidates, request.Source, _random);
-            Count(chosen);
+                count == 1 ? candidates[0].Target
+                : request.PreferLeastLoaded ? BalancePolicies.LeastConn(candidates)
+                : BalancePolicies.Choose(Balance, candidates, request.SourceHash, _random);
+            RecordConnection(chosen);
             return chosen;
         }
     }
 
     /// <summary>Counts an existing connection. Null if the set has no such target.</summary>
-    internal Member? Find(Config.Target target, System.Net.EndPoint endPoint)
+    internal TargetState? AcquireExisting(Config.Target target, System.Net.EndPoint endPoint)
     {
         lock (_gate)
         {
-            Member? found = null;
-            foreach (var member in _members)
+            TargetState? found = null;
+            foreach (var targetState in _members)
             {
-                if (member.Entry.Target != target)
+                if (targetState.Entry.Target != target)
                     continue;
-                if (found is null || Equals(member.EndPoint, endPoint))
-                    found = member;
+                if (found is null || Equals(targetState.EndPoint, endPoint))
+                    found = targetState;
             }
 
             if (found is not null)
-                Count(found);
+                RecordConnection(found);
             return found;
         }
     }
 
     /// <summary>Stops counting a connection that has ended.</summary>
-    internal static void Give(Member member) => member.Give();
+    internal static void Release(TargetState targetState) => targetState.Release();
 
-    /// <summary>A member has come back, and the connections are still distributed as without it.</summary>
-    internal bool IsSettling { get; private set; }
+    /// <summary>A target has come back, and the connections are still distributed as without it.</summary>
+    internal bool NeedsRebalance { get; private set; }
 
-    /// <summary>All members have their fair share, unless one is still growing into it.</summary>
-    internal void Settled()
+    /// <summary>All targets have their fair share, unless one is still growing into it.</summary>
+    internal void OnBalanced()
     {
         lock (_gate)
         {
             var now = Clock.GetTimestamp();
-            IsSettling = _members.Any(member => member.IsOpen && member.Weight(Clock, now) < member.ConfiguredWeight);
+            NeedsRebalance = _members.Any(targetState =>
+                targetState.IsAvailable && targetState.GetEffectiveWeight(Clock, now) < targetState.ConfiguredWeight
+            );
         }
     }
 
-    /// <summary>Notes a successful connection. Earlier failures of the member no longer matter.</summary>
-    internal void Reached(Member member)
+    /// <summary>Records a successful connection. Earlier failures of the target no longer matter.</summary>
+    internal void OnConnected(TargetState targetState)
     {
         lock (_gate)
         {
-            member.LastReached = ++_order;
-            if (member.Failures == 0)
+            targetState.LastReachedOrder = ++_order;
+            if (targetState.ConsecutiveFailures == 0)
                 return;
-            member.Failures = 0;
-            member.AvoidUntil = 0;
-            CameBack(member);
+            targetState.ConsecutiveFailures = 0;
+            targetState.AvoidUntil = 0;
+            OnRecovered(targetState);
         }
     }
 
-    /// <summary>Notes a failed connection. Others are preferred for a while, and a check runs at once.</summary>
-    /// <param name="why">The reason, for people.</param>
-    internal void Failed(Member member, string why)
+    /// <summary>Records a failed connection. Others are preferred for a while, and a check runs at once.</summary>
+    /// <param name="reason">The reason, for people.</param>
+    internal void OnConnectFailed(TargetState targetState, string reason)
     {
         lock (_gate)
         {
-            member.Missed(why);
-            var avoid = s_avoidFirst * Math.Pow(2, Math.Min(member.Failures - 1, 4));
-            member.AvoidUntil = Clock.GetTimestamp() + (long)(avoid.TotalSeconds * Clock.TimestampFrequency);
+            targetState.RecordConnectFailure(reason);
+            var avoid = s_initialAvoidTime * Math.Pow(2, Math.Min(targetState.ConsecutiveFailures - 1, 4));
+            targetState.AvoidUntil = Clock.GetTimestamp() + (long)(avoid.TotalSeconds * Clock.TimestampFrequency);
         }
 
-        member.Checks?.Hurry();
+        targetState.CheckSubscription?.CheckSoon();
     }
 
     /// <summary>
-    /// Handles a host that closes idle connections because it shuts down. Other members are preferred from now on. If
+    /// Handles a host that closes idle connections because it shuts down. Other targets are preferred from now on. If
     /// its checks ask for readiness, it gets no new connections until they succeed. A single address stays in use.
     /// </summary>
-    internal void HostShutsDown(Member member)
+    internal void OnHostShutdown(TargetState targetState)
     {
-        if (!member.Entry.Check.Method.IsReadiness)
+        if (!targetState.Entry.Check.Method.IsReadiness)
         {
             if (_members.Length > 1)
-                Failed(member, "announced shutdown");
+                OnConnectFailed(targetState, "announced shutdown");
             return;
         }
 
-        if (!Leaving(member, true, "announced shutdown"))
+        if (!SetShuttingDown(targetState, true, "announced shutdown"))
             return;
-        member.Checks?.Hurry();
-        _services.Changed?.Invoke(member);
+        targetState.CheckSubscription?.CheckSoon();
+        _services.OnChanged?.Invoke(targetState);
     }
 
     /// <summary>Sets the role that hosts must have for servers to use them.</summary>
-    internal void Want(SessionAttrs attrs)
+    internal void SetRequiredRole(SessionAttrs requiredRole)
     {
         lock (_gate)
         {
-            _attrs = attrs;
-            Known.Configure(attrs, _members);
+            _requiredRole = requiredRole;
+            Topology.Configure(requiredRole, _members);
         }
     }
 
-    /// <summary>The preferred locality: nearer members are chosen first. Null if all are equal.</summary>
-    internal Locality? Home { get; private set; }
+    /// <summary>The preferred locality: nearer targets are chosen first. Null if all are equal.</summary>
+    internal Locality? PreferredLocality { get; private set; }
 
     /// <summary>Sets the preferred locality.</summary>
-    internal void PlaceAt(Locality? home)
+    internal void SetPreferredLocality(Locality? locality)
     {
         lock (_gate)
         {
-            if (Home == home)
+            if (PreferredLocality == locality)
                 return;
-            Home = home;
-            foreach (var member in _members)
-                Measure(member);
+            PreferredLocality = locality;
+            foreach (var targetState in _members)
+                UpdateDistance(targetState);
         }
     }
 
-    /// <summary>Notes the locality that a member has reported.</summary>
-    internal void Learn(Member member, Locality locality)
+    /// <summary>Records the locality that a target has reported.</summary>
+    internal void UpdateLocality(TargetState targetState, Locality locality)
     {
         lock (_gate)
         {
-            member.Locality = locality;
-            Measure(member);
+            targetState.Locality = locality;
+            UpdateDistance(targetState);
         }
     }
 
-    /// <summary>Calculates a member's distance. Under the lock.</summary>
-    private void Measure(Member member)
+    /// <summary>Calculates a target's distance. Under the lock.</summary>
+    private void UpdateDistance(TargetState targetState)
     {
-        var distance = Home is null || member.Locality is null ? 0 : Home.DistanceTo(member.Locality);
-        if (member.Distance == distance)
+        var distance =
+            PreferredLocality is null || targetState.Locality is null
+                ? 0
+                : PreferredLocality.DistanceTo(targetState.Locality);
+        if (targetState.Distance == distance)
             return;
-        member.Distance = distance;
-        IsSettling = true;
+        targetState.Distance = distance;
+        NeedsRebalance = true;
     }
 
     /// <summary>
-    /// The two members between which a connection should move, or null if each has its share. Not for policies that do
+    /// The two targets between which a connection should move, or null if each has its share. Not for policies that do
     /// not distribute evenly.
     /// </summary>
-    internal Excess? FindImbalance(SessionAttrs attrs)
+    internal RebalanceMove? FindImbalance(SessionAttrs requiredRole)
     {
-        if (Choice.Kind is BalanceKind.Disable or BalanceKind.First or BalanceKind.Source)
+        if (Balance.Kind is BalanceKind.Disable or BalanceKind.First or BalanceKind.Source)
             return null;
         lock (_gate)
         {
-            var count = Gather(new BalanceRequest(Attrs: attrs), backups: false, out _);
+            var count = CollectCandidates(new BalanceRequest(RequiredRole: requiredRole), backups: false, out _);
             return count == 0
                 ? null
-                : FindStray(count) ?? (count < 2 ? null : Imbalance.Find(_candidates.AsSpan(0, count)));
+                : FindDistantConnections(count) ?? (count < 2 ? null : Imbalance.Find(_candidates.AsSpan(0, count)));
         }
     }
 
     /// <summary>
     /// Finds connections that are farther away than necessary, and should all move. Under the lock, after
-    /// <see cref="Gather"/>.
+    /// <see cref="CollectCandidates"/>.
     /// </summary>
-    private Excess? FindStray(int count)
+    private RebalanceMove? FindDistantConnections(int count)
     {
-        if (Home is null)
+        if (PreferredLocality is null)
             return null;
-        var near = _candidates[0].Member;
-        foreach (var member in _members)
+        var nearest = _candidates[0].Target;
+        foreach (var targetState in _members)
         {
-            if (member.Distance > near.Distance && member.Active > 0)
-                return new Excess(member, near, member.Active);
+            if (targetState.Distance > nearest.Distance && targetState.ActiveCount > 0)
+                return new RebalanceMove(targetState, nearest, targetState.ActiveCount);
         }
 
         return null;
     }
 
-    /// <summary>Counts a connection to the chosen member. Under the lock.</summary>
-    private void Count(Member chosen)
+    /// <summary>Counts a connection to the chosen target. Under the lock.</summary>
+    private void RecordConnection(TargetState chosen)
     {
-        chosen.Take(++_order);
-        Rate.Count();
+        chosen.Acquire(++_order);
+        Rate.Increment();
         var active = 0;
-        foreach (var member in _members)
-            active += member.Active;
+        foreach (var targetState in _members)
+            active += targetState.ActiveCount;
         if (active > Peak)
             Peak = active;
     }
 
-    /// <summary>Notes that a member has come back. Under the lock.</summary>
-    private void CameBack(Member member)
+    /// <summary>Records that a target has come back. Under the lock.</summary>
+    private void OnRecovered(TargetState targetState)
     {
-        member.BackSince = Clock.GetTimestamp();
-        IsSettling = true;
+        targetState.RecoveredAt = Clock.GetTimestamp();
+        NeedsRebalance = true;
     }
 
     /// <summary>
-    /// Collects the best available members: those with the right role that could be reached recently; else those that
+    /// Collects the best available targets: those with the right role that could be reached recently; else those that
     /// could not be reached; else those with another role when they were last asked. Under the lock.
     /// </summary>
-    private int Gather(in BalanceRequest request, bool backups, out bool isFull)
+    private int CollectCandidates(in BalanceRequest request, bool backups, out bool isFull)
     {
         var now = Clock.GetTimestamp();
         var best = int.MaxValue;
         var count = 0;
         isFull = false;
-        foreach (var member in _members)
+        foreach (var targetState in _members)
         {
-            if (member.Entry.Backup != backups || !member.IsOpen || request.Tried?.Contains(member) == true)
+            if (
+                targetState.Entry.Backup != backups
+                || !targetState.IsAvailable
+                || request.Tried?.Contains(targetState) == true
+            )
                 continue;
-            if (!member.HasRoom)
+            if (!targetState.HasCapacity)
             {
                 isFull = true;
                 continue;
             }
 
-            var rank = member.RankFor(request.Attrs, now);
+            var rank = targetState.GetRank(request.RequiredRole, now);
             if (rank > best)
                 continue;
             if (rank < best)
                 count = 0;
             best = rank;
-            _candidates[count++] = new Candidate(member, member.Weight(Clock, now));
+            _candidates[count++] = new Candidate(targetState, targetState.GetEffectiveWeight(Clock, now));
             if (backups && !_allBackups)
                 break;
         }

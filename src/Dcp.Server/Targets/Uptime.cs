@@ -9,11 +9,11 @@ internal sealed class Uptime(TimeProvider clock)
     private AdminState _state;
     private bool _isUp = true;
     private long _since = clock.GetTimestamp();
-    private TimeSpan _down;
-    private long _downs;
+    private TimeSpan _downtime;
+    private long _downCount;
 
     /// <summary>The time since it went up or down, or was drained or put in maintenance.</summary>
-    internal TimeSpan SinceChange
+    internal TimeSpan TimeSinceChange
     {
         get
         {
@@ -23,20 +23,20 @@ internal sealed class Uptime(TimeProvider clock)
     }
 
     /// <summary>The total time for which it was down or in maintenance, until now.</summary>
-    internal TimeSpan Down
+    internal TimeSpan Downtime
     {
         get
         {
             lock (_gate)
-                return _isUp ? _down : _down + clock.GetElapsedTime(_since);
+                return _isUp ? _downtime : _downtime + clock.GetElapsedTime(_since);
         }
     }
 
     /// <summary>The number of times that it went down.</summary>
-    internal long Downs => Volatile.Read(ref _downs);
+    internal long DownCount => Volatile.Read(ref _downCount);
 
-    /// <summary>Notes the present state.</summary>
-    internal void See(bool isUp, AdminState state = AdminState.Ready)
+    /// <summary>Records the current state.</summary>
+    internal void Update(bool isUp, AdminState state = AdminState.Ready)
     {
         lock (_gate)
         {
@@ -44,9 +44,9 @@ internal sealed class Uptime(TimeProvider clock)
                 return;
             var now = clock.GetTimestamp();
             if (!_isUp)
-                _down += clock.GetElapsedTime(_since, now);
+                _downtime += clock.GetElapsedTime(_since, now);
             if (_isUp && !isUp)
-                _downs++;
+                _downCount++;
             (_isUp, _state, _since) = (isUp, state, now);
         }
     }

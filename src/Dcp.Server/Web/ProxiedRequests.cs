@@ -12,8 +12,8 @@ namespace Dcp.Server.Web;
 /// Skips the PROXY header of a load balancer in accept_proxy_from. Some send one with their health checks, whatever the
 /// port, and others do not. Because the header is optional, a client could have written it, so its address is ignored.
 /// </summary>
-/// <param name="patience">Time limit for the first bytes.</param>
-internal sealed class ProxiedRequests(IPoolerControl control, TimeProvider clock, TimeSpan patience)
+/// <param name="timeout">Time limit for the first bytes.</param>
+internal sealed class ProxiedRequests(IPoolerControl control, TimeProvider clock, TimeSpan timeout)
 {
     internal async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
@@ -22,9 +22,9 @@ internal sealed class ProxiedRequests(IPoolerControl control, TimeProvider clock
             && control.Host.Settings.AcceptProxyFrom.Contains(peer.Address)
         )
         {
-            using CancellationTokenSource late = new(patience, clock);
+            using CancellationTokenSource deadline = new(timeout, clock);
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(
-                late.Token,
+                deadline.Token,
                 connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default
             );
             try

@@ -22,31 +22,31 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
 
     internal WebSessions Sessions { get; } = new(clock);
 
-    private DcpConfig Config => control.Host.Catalog.Config;
+    private DcpConfig Config => control.Host.Registry.Config;
 
     /// <summary>Null if the user has no access. Without a required login, all users have read-only access.</summary>
     internal async Task<WebIdentity?> IdentifyAsync(HttpContext context)
     {
         var config = Config;
-        if (CookieOf(context) is { } id && Sessions.Find(id, config) is { } session)
-            return WebIdentity.Of(session.Login, session);
+        if (GetCookie(context) is { } id && Sessions.Find(id, config) is { } session)
+            return WebIdentity.From(session.Login, session);
         string? header = context.Request.Headers.Authorization;
         if (!string.IsNullOrEmpty(header))
         {
-            if (await UserOfAsync(config, header, context.RequestAborted) is { } user)
-                return WebIdentity.Of(WebLogin.Of(config, user), null);
-            await FailedAsync(context, "token or password");
+            if (await AuthenticateAsync(config, header, context.RequestAborted) is { } user)
+                return WebIdentity.From(WebLogin.From(config, user), null);
+            await OnLoginFailedAsync(context, "token or password");
             return null;
         }
 
-        return !needsLogin && WebLogin.Nobody.HoldsIn(config) ? WebIdentity.Nobody : null;
+        return !needsLogin && WebLogin.Anonymous.IsValidIn(config) ? WebIdentity.Anonymous : null;
     }
 
     /// <summary>The user would still have access now. For answers that continue for a long time.</summary>
-    internal bool MayStay(WebIdentity identity) =>
+    internal bool IsStillAuthorized(WebIdentity identity) =>
         identity.Session is { } session
             ? Sessions.Find(session.Id, Config) is not null
-            : identity.Login.HoldsIn(Config);
+            : identity.Login.IsValidIn(Config);
 
     /// <summary>Logs a browser in; null for a wrong name or password.</summary>
     internal async Task<WebSession?> LogInAsync(HttpContext context, string name, string password)
@@ -54,20 +54,20 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
         var config = Config;
         if (await _passwords.FindAsync(config, name, password, context.RequestAborted) is { } user)
         {
-            control.Host.Log.Note($"web: {name} logged in from {AddressOf(context)}");
-            return Sessions.Begin(WebLogin.Of(config, user));
+            control.Host.Log.Note($"web: {name} logged in from {GetClientAddress(context)}");
+            return Sessions.Create(WebLogin.From(config, user));
         }
 
         // An unknown name may be a password in the wrong field.
         var isKnown = config.Web?.Users.Any(known => !known.IsToken && known.Name == name) == true;
-        await FailedAsync(context, "password", isKnown ? $" for {name}" : " for an unknown user");
+        await OnLoginFailedAsync(context, "password", isKnown ? $" for {name}" : " for an unknown user");
         return null;
     }
 
     /// <summary>
     /// The action comes from dcp's own page, or from a program that identifies itself with each request.
     /// </summary>
-    internal static bool IsOwnRequest(HttpContext context, WebIdentity identity)
+    internal static bool PassesCsrfCheck(HttpContext context, WebIdentity identity)
     {
         var headers = context.Request.Headers;
         string? site = headers["Sec-Fetch-Site"];
@@ -91,7 +91,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     /// The request names one of dcp's own hosts. Without a login, this prevents a page of another site from reading
     /// answers after its name was changed to this address (DNS rebinding).
     /// </summary>
-    internal bool IsOwnHost(HostString host) =>
+    internal bool IsAllowedHost(HostString host) =>
         needsLogin
         || IPAddress.TryParse(host.Host.Trim('[', ']'), out _)
         || host.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
@@ -100,20 +100,21 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     /// <summary>Cookies do not distinguish ports, and two dcp on one host must not log each other out.</summary>
     internal static string CookieName(HttpContext context) => $"dcp_session_{context.Connection.LocalPort}";
 
-    internal static string AddressOf(HttpContext context) => context.Connection.RemoteIpAddress?.ToString() ?? "unix";
+    internal static string GetClientAddress(HttpContext context) =>
+        context.Connection.RemoteIpAddress?.ToString() ?? "unix";
 
     public void Dispose() => _passwords.Dispose();
 
-    private static string? CookieOf(HttpContext context) => context.Request.Cookies[CookieName(context)];
+    private static string? GetCookie(HttpContext context) => context.Request.Cookies[CookieName(context)];
 
-    private async Task<WebUser?> UserOfAsync(DcpConfig config, string header, CancellationToken cancellation)
+    private async Task<WebUser?> AuthenticateAsync(DcpConfig config, string header, CancellationToken cancellation)
     {
         var at = header.IndexOf(' ', StringComparison.Ordinal);
         if (at < 0)
             return null;
         var (scheme, value) = (header[..at], header[(at + 1)..].Trim());
         if (scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
-            return value.Length <= WebPasswords.Longest
+            return value.Length <= WebPasswords.MaxPasswordLength
                 ? config.Web?.Users.FirstOrDefault(user => user.IsToken && WebToken.Matches(user.Secret!.Text, value))
                 : null;
         if (!scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) || Decode(value) is not { } pair)
@@ -130,10 +131,10 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
             : null;
     }
 
-    private async Task FailedAsync(HttpContext context, string what, string whom = "")
+    private async Task OnLoginFailedAsync(HttpContext context, string credential, string userText = "")
     {
-        control.Host.Log.Warn($"web: wrong {what} from {AddressOf(context)}{whom}");
-        var delay = _penalty.Failed(context.Connection.RemoteIpAddress ?? IPAddress.None);
+        control.Host.Log.Warn($"web: wrong {credential} from {GetClientAddress(context)}{userText}");
+        var delay = _penalty.RecordFailure(context.Connection.RemoteIpAddress ?? IPAddress.None);
         if (delay > TimeSpan.Zero)
             await Task.Delay(delay, clock, context.RequestAborted);
     }

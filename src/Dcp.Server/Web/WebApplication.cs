@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Dcp.Server.Admin;
-using Dcp.Server.Web.Export;
-using Dcp.Server.Web.Live;
+using Dcp.Server.Web.Dashboard;
+using Dcp.Server.Web.Exporters;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -31,15 +31,15 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     private readonly WebAccess _access;
     private readonly StatusWriter _status;
     private readonly LiveFeed _feed;
-    private readonly History _history;
+    private readonly DashboardHistory _history;
     private readonly PoolClients _clients;
     private readonly StatementsWriter _statements;
     private readonly StateCausesWriter _stateCauses;
     private readonly FactsWriter _facts;
-    private readonly LoginPages _logins;
-    private readonly ActionPages _actions;
-    private readonly Readiness _readiness;
-    private readonly MetricsPage _metrics;
+    private readonly LoginEndpoints _logins;
+    private readonly ActionEndpoints _actions;
+    private readonly HealthEndpoints _health;
+    private readonly PrometheusEndpoint _metrics;
 
     internal WebApplication(IPoolerControl control, TimeProvider clock, bool needsLogin)
     {
@@ -47,15 +47,15 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _access = new WebAccess(control, clock, needsLogin);
         _status = new StatusWriter(control, clock);
         _feed = new LiveFeed(_status, control.Host.Log, clock);
-        _history = new History(control, clock);
-        _clients = new PoolClients(control.Host, control.Diagnoses);
+        _history = new DashboardHistory(control, clock);
+        _clients = new PoolClients(control.Host, control.Diagnostics);
         _statements = new StatementsWriter(control.Host);
         _stateCauses = new StateCausesWriter(control.Host, clock);
         _facts = new FactsWriter(control);
-        _logins = new LoginPages(_access, control);
-        _actions = new ActionPages(control);
-        _readiness = new Readiness(control, clock);
-        _metrics = new MetricsPage(control, clock);
+        _logins = new LoginEndpoints(_access, control);
+        _actions = new ActionEndpoints(control);
+        _health = new HealthEndpoints(control, clock);
+        _metrics = new PrometheusEndpoint(control, clock);
     }
 
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
@@ -69,12 +69,12 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         {
             foreach (var (name, value) in s_headers)
                 context.Response.Headers[name] = value;
-            await AnswerAsync(context);
+            await RouteAsync(context);
         }
         catch (BadHttpRequestException exception)
             when (!context.Response.HasStarted && !context.RequestAborted.IsCancellationRequested)
         {
-            await Reply.TextAsync(context, exception.StatusCode, "bad request\n");
+            await HttpReply.WriteTextAsync(context, exception.StatusCode, "bad request\n");
         }
         catch (Exception exception) when (exception is OperationCanceledException or IOException)
         {
@@ -83,11 +83,11 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         }
         catch (Exception exception)
         {
-            _control.Host.Log.InternalError(exception, $"web: request from {WebAccess.AddressOf(context)}");
+            _control.Host.Log.InternalError(exception, $"web: request from {WebAccess.GetClientAddress(context)}");
             if (context.Response.HasStarted)
                 context.Abort();
             else
-                await Reply.TextAsync(context, StatusCodes.Status500InternalServerError, "internal error\n");
+                await HttpReply.WriteTextAsync(context, StatusCodes.Status500InternalServerError, "internal error\n");
         }
     }
 
@@ -100,49 +100,59 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _access.Dispose();
     }
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task RouteAsync(HttpContext context)
     {
         var path = context.Request.Path.Value ?? "/";
         if (path == "/health")
-            await _readiness.HealthAsync(context);
+            await _health.HealthAsync(context);
         else if (path == "/ready")
-            await _readiness.ReadyAsync(context);
-        else if (!_access.IsOwnHost(context.Request.Host))
-            await Reply.TextAsync(context, StatusCodes.Status421MisdirectedRequest, "unrecognized Host header\n");
+            await _health.ReadyAsync(context);
+        else if (!_access.IsAllowedHost(context.Request.Host))
+            await HttpReply.WriteTextAsync(
+                context,
+                StatusCodes.Status421MisdirectedRequest,
+                "unrecognized Host header\n"
+            );
         else if (HttpMethods.IsPost(context.Request.Method))
             await PostAsync(context, path);
         else if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
             await GetAsync(context, path);
         else
-            await Reply.TextAsync(context, StatusCodes.Status405MethodNotAllowed, "only GET and POST are allowed\n");
+            await HttpReply.WriteTextAsync(
+                context,
+                StatusCodes.Status405MethodNotAllowed,
+                "only GET and POST are allowed\n"
+            );
     }
 
     private async Task GetAsync(HttpContext context, string path)
     {
         if (WebAssets.Find(path) is { } asset)
         {
-            await Reply.BytesAsync(context, asset.Type, asset.Content);
+            await HttpReply.WriteBytesAsync(context, asset.Type, asset.Content);
             return;
         }
 
         Func<HttpContext, WebIdentity, Task>? page = path switch
         {
-            "/metrics" => _metrics.AnswerAsync,
-            "/api/status" => (request, _) => Reply.BytesAsync(request, Reply.Json, _status.Write()),
-            "/api/events" => (request, identity) => _feed.ServeAsync(request, () => _access.MayStay(identity)),
-            "/api/history" => (request, _) => Reply.BytesAsync(request, Reply.Json, _history.Write()),
-            "/api/clients" => (request, _) => _clients.AnswerAsync(request),
-            "/api/statements" => (request, _) => _statements.AnswerAsync(request),
-            "/api/state-causes" => (request, _) => Reply.BytesAsync(request, Reply.Json, _stateCauses.Write()),
-            "/api/facts" => (request, _) => Reply.BytesAsync(request, Reply.Json, _facts.Write()),
-            "/api/me" => LoginPages.MeAsync,
+            "/metrics" => _metrics.HandleAsync,
+            "/api/status" => (request, _) => HttpReply.WriteBytesAsync(request, HttpReply.Json, _status.Write()),
+            "/api/events" => (request, identity) =>
+                _feed.ServeAsync(request, () => _access.IsStillAuthorized(identity)),
+            "/api/history" => (request, _) => HttpReply.WriteBytesAsync(request, HttpReply.Json, _history.Write()),
+            "/api/clients" => (request, _) => _clients.HandleAsync(request),
+            "/api/statements" => (request, _) => _statements.HandleAsync(request),
+            "/api/state-causes" => (request, _) =>
+                HttpReply.WriteBytesAsync(request, HttpReply.Json, _stateCauses.Write()),
+            "/api/facts" => (request, _) => HttpReply.WriteBytesAsync(request, HttpReply.Json, _facts.Write()),
+            "/api/me" => LoginEndpoints.GetCurrentUserAsync,
             _ when path.EndsWith(";csv", StringComparison.Ordinal) => (request, _) =>
-                HaproxyCsv.AnswerAsync(request, _control),
+                HaproxyCsv.HandleAsync(request, _control),
             _ => null,
         };
         if (page is null)
         {
-            await Reply.TextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
+            await HttpReply.WriteTextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
             return;
         }
 
@@ -156,7 +166,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         // this header.
         if (!path.StartsWith("/api/", StringComparison.Ordinal))
             context.Response.Headers.WWWAuthenticate = "Basic realm=\"dcp\", charset=\"UTF-8\"";
-        await Reply.TextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
+        await HttpReply.WriteTextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
     }
 
     private async Task PostAsync(HttpContext context, string path)
@@ -168,11 +178,11 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         }
 
         if (path is not ("/api/logout" or "/api/action"))
-            await Reply.TextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
+            await HttpReply.WriteTextAsync(context, StatusCodes.Status404NotFound, "no such page\n");
         else if (await _access.IdentifyAsync(context) is not { } identity)
-            await Reply.TextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
-        else if (!WebAccess.IsOwnRequest(context, identity))
-            await Reply.TextAsync(
+            await HttpReply.WriteTextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
+        else if (!WebAccess.PassesCsrfCheck(context, identity))
+            await HttpReply.WriteTextAsync(
                 context,
                 StatusCodes.Status403Forbidden,
                 $"the {WebAccess.CsrfHeader} header is missing or invalid\n"
@@ -180,6 +190,6 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         else if (path == "/api/logout")
             await _logins.LogOutAsync(context, identity);
         else
-            await _actions.AnswerAsync(context, identity);
+            await _actions.HandleAsync(context, identity);
     }
 }

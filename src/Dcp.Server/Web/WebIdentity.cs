@@ -8,9 +8,9 @@ namespace Dcp.Server.Web;
 /// <param name="Session">The browser's session, or null if the request itself identifies the user.</param>
 internal sealed record WebIdentity(string? Name, WebRole Role, WebLogin Login, WebSession? Session)
 {
-    internal static readonly WebIdentity Nobody = new(null, WebRole.Viewer, WebLogin.Nobody, null);
+    internal static readonly WebIdentity Anonymous = new(null, WebRole.Viewer, WebLogin.Anonymous, null);
 
-    internal static WebIdentity Of(WebLogin login, WebSession? session) =>
+    internal static WebIdentity From(WebLogin login, WebSession? session) =>
         new(login.User!.Name, login.User.Role, login, session);
 
     internal bool IsOperator => Role == WebRole.Operator;

@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 using Microsoft.Extensions.Logging;
 
 namespace Dcp.Server.Web;
@@ -11,9 +11,9 @@ internal sealed class WebLog(PoolerLog log, TimeProvider clock) : ILoggerFactory
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
 
-    private readonly Lock _gate = new();
-    private long? _last;
-    private int _unsaid;
+    private readonly Lock _lock = new();
+    private long? _loggedAt;
+    private int _suppressedCount;
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -36,22 +36,22 @@ internal sealed class WebLog(PoolerLog log, TimeProvider clock) : ILoggerFactory
     {
         if (!IsEnabled(logLevel))
             return;
-        int unsaid;
-        lock (_gate)
+        int suppressed;
+        lock (_lock)
         {
-            if (_last is { } last && clock.GetElapsedTime(last) < s_interval)
+            if (_loggedAt is { } last && clock.GetElapsedTime(last) < s_interval)
             {
-                _unsaid++;
+                _suppressedCount++;
                 return;
             }
 
-            _last = clock.GetTimestamp();
-            unsaid = _unsaid;
-            _unsaid = 0;
+            _loggedAt = clock.GetTimestamp();
+            suppressed = _suppressedCount;
+            _suppressedCount = 0;
         }
 
-        var more = unsaid > 0 ? $" ({unsaid} earlier messages suppressed)" : "";
-        log.Warn($"web: {formatter(state, exception)}{(exception is null ? "" : $": {exception.Message}")}{more}");
+        var suffix = suppressed > 0 ? $" ({suppressed} earlier messages suppressed)" : "";
+        log.Warn($"web: {formatter(state, exception)}{(exception is null ? "" : $": {exception.Message}")}{suffix}");
     }
 
     public void Dispose() { }

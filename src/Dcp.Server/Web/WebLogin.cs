@@ -10,18 +10,18 @@ namespace Dcp.Server.Web;
 /// <param name="User">Null if no login was required.</param>
 internal sealed record WebLogin(WebUser? User, Secret? Secret)
 {
-    internal static readonly WebLogin Nobody = new(null, null);
+    internal static readonly WebLogin Anonymous = new(null, null);
 
-    internal static WebLogin Of(DcpConfig config, WebUser user) => new(user, SecretOf(config, user));
+    internal static WebLogin From(DcpConfig config, WebUser user) => new(user, GetSecret(config, user));
 
-    internal static Secret? SecretOf(DcpConfig config, WebUser user) => user.Secret ?? config.Secrets.Find(user.Name);
+    internal static Secret? GetSecret(DcpConfig config, WebUser user) => user.Secret ?? config.Secrets.Find(user.Name);
 
-    internal bool HoldsIn(DcpConfig config)
+    internal bool IsValidIn(DcpConfig config)
     {
         if (config.Web is not { } web)
             return false;
         if (User is not { } user)
             return web.Users.Count == 0;
-        return web.Users.Any(known => known with { At = user.At } == user) && Equals(SecretOf(config, user), Secret);
+        return web.Users.Any(known => known with { At = user.At } == user) && Equals(GetSecret(config, user), Secret);
     }
 }

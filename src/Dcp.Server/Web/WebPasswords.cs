@@ -12,16 +12,16 @@ namespace Dcp.Server.Web;
 /// </summary>
 internal sealed class WebPasswords : IDisposable
 {
-    private const int AtATime = 2;
+    private const int MaxConcurrentChecks = 2;
 
     /// <summary>Longer passwords are refused without a check.</summary>
-    internal const int Longest = 1000;
+    internal const int MaxPasswordLength = 1000;
 
-    private static readonly UserSecret s_nobody = UserSecret.Parse(
+    private static readonly UserSecret s_dummySecret = UserSecret.Parse(
         ScramVerifier.Create(RandomNumberGenerator.GetBytes(16)).ToString()
     );
 
-    private readonly SemaphoreSlim _gate = new(AtATime);
+    private readonly SemaphoreSlim _semaphore = new(MaxConcurrentChecks);
 
     /// <summary>The user, or null if the name is unknown or the password is wrong.</summary>
     internal async Task<WebUser?> FindAsync(
@@ -31,27 +31,27 @@ internal sealed class WebPasswords : IDisposable
         CancellationToken cancellation
     )
     {
-        if (password.Length is 0 or > Longest || name.Length > Longest)
+        if (password.Length is 0 or > MaxPasswordLength || name.Length > MaxPasswordLength)
             return null;
         var user = config.Web?.Users.FirstOrDefault(known => !known.IsToken && known.Name == name);
-        var secret = user is null ? null : WebLogin.SecretOf(config, user);
-        await _gate.WaitAsync(cancellation);
+        var secret = user is null ? null : WebLogin.GetSecret(config, user);
+        await _semaphore.WaitAsync(cancellation);
         try
         {
-            var isRight = Matches(
-                secret is { IsEmpty: false } ? PoolCredentials.Secret(secret) : s_nobody,
+            var isValid = Matches(
+                secret is { IsEmpty: false } ? PoolCredentials.ToUserSecret(secret) : s_dummySecret,
                 name,
                 password
             );
-            return isRight && secret is not null ? user : null;
+            return isValid && secret is not null ? user : null;
         }
         finally
         {
-            _gate.Release();
+            _semaphore.Release();
         }
     }
 
-    public void Dispose() => _gate.Dispose();
+    public void Dispose() => _semaphore.Dispose();
 
     private static bool Matches(UserSecret secret, string name, string password)
     {
@@ -62,13 +62,13 @@ internal sealed class WebPasswords : IDisposable
                 verifier.StoredKey
             );
         return secret.Md5Hash is { } hash
-            ? Same(Encoding.UTF8.GetBytes(hash), Encoding.UTF8.GetBytes(Md5Password.Hash(name, bytes)))
-            : Same(secret.Password, bytes);
+            ? FixedTimeEquals(Encoding.UTF8.GetBytes(hash), Encoding.UTF8.GetBytes(Md5Password.Hash(name, bytes)))
+            : FixedTimeEquals(secret.Password, bytes);
     }
 
     /// <summary>
     /// Compares hashes, which always have the same length, so that neither time nor length reveals anything.
     /// </summary>
-    private static bool Same(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) =>
-        CryptographicOperations.FixedTimeEquals(SHA256.HashData(one), SHA256.HashData(other));
+    private static bool FixedTimeEquals(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right) =>
+        CryptographicOperations.FixedTimeEquals(SHA256.HashData(left), SHA256.HashData(right));
 }

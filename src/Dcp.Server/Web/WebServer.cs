@@ -22,12 +22,12 @@ namespace Dcp.Server.Web;
 internal sealed class WebServer : IAsyncDisposable
 {
     /// <summary>Longest body, in bytes, far above the needs of any request. A longer one is read and refused.</summary>
-    private const int LongestBody = 1024 * 1024;
-    private const int LongestHeaders = 16 * 1024;
-    private const int MostHeaders = 60;
+    private const int MaxBodySize = 1024 * 1024;
+    private const int MaxHeadersSize = 16 * 1024;
+    private const int MaxHeaderCount = 60;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(2);
 
     private readonly IPoolerControl _control;
     private readonly WebConfig _config;
@@ -35,7 +35,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly KestrelServer _kestrel;
     private readonly WebLog _log;
     private readonly ProxiedRequests _proxied;
-    private readonly ServiceProvider? _parts;
+    private readonly ServiceProvider? _services;
     private volatile SslStreamCertificateContext? _tls;
 
     private WebServer(
@@ -51,22 +51,22 @@ internal sealed class WebServer : IAsyncDisposable
         _tls = tls;
         _application = new WebApplication(control, clock, needsLogin: config.Users.Count > 0);
         _log = new WebLog(control.Host.Log, clock);
-        _proxied = new ProxiedRequests(control, clock, s_patience);
-        _parts = tls is null ? null : KestrelParts.Of(_log);
+        _proxied = new ProxiedRequests(control, clock, s_timeout);
+        _services = tls is null ? null : KestrelServices.CreateProvider(_log);
         KestrelServerOptions options = new()
         {
             AddServerHeader = false,
             AllowSynchronousIO = false,
-            ApplicationServices = _parts ?? (IServiceProvider)_log,
+            ApplicationServices = _services ?? (IServiceProvider)_log,
         };
         var limits = options.Limits;
         limits.MaxConcurrentConnections = limits.MaxConcurrentUpgradedConnections = config.MaxConnections;
-        limits.MaxRequestBodySize = LongestBody;
-        limits.MaxRequestBufferSize = 2 * LongestHeaders;
-        limits.MaxRequestHeadersTotalSize = LongestHeaders;
-        limits.MaxRequestHeaderCount = MostHeaders;
-        limits.RequestHeadersTimeout = s_patience;
-        limits.KeepAliveTimeout = s_patience * 2;
+        limits.MaxRequestBodySize = MaxBodySize;
+        limits.MaxRequestBufferSize = 2 * MaxHeadersSize;
+        limits.MaxRequestHeadersTotalSize = MaxHeadersSize;
+        limits.MaxRequestHeaderCount = MaxHeaderCount;
+        limits.RequestHeadersTimeout = s_timeout;
+        limits.KeepAliveTimeout = s_timeout * 2;
         limits.Http2.MaxStreamsPerConnection = 20;
         foreach (var endPoint in endPoints)
             options.Listen(endPoint, Configure);
@@ -95,7 +95,7 @@ internal sealed class WebServer : IAsyncDisposable
         WebServer? server = null;
         try
         {
-            server = new(control, config, clock, tls, await EndPointsAsync(config).ConfigureAwait(false));
+            server = new(control, config, clock, tls, await ResolveEndPointsAsync(config).ConfigureAwait(false));
             await server._kestrel.StartAsync(server._application, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is IOException or SocketException)
@@ -139,7 +139,7 @@ internal sealed class WebServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _application.StopAsync().ConfigureAwait(false);
-        using CancellationTokenSource limit = new(s_farewell);
+        using CancellationTokenSource limit = new(s_shutdownTimeout);
         try
         {
             await _kestrel.StopAsync(limit.Token).ConfigureAwait(false);
@@ -151,12 +151,12 @@ internal sealed class WebServer : IAsyncDisposable
 
         _kestrel.Dispose();
         _application.Dispose();
-        if (_parts is not null)
-            await _parts.DisposeAsync().ConfigureAwait(false);
+        if (_services is not null)
+            await _services.DisposeAsync().ConfigureAwait(false);
         _log.Dispose();
     }
 
-    private static TlsLoaded<SslStreamCertificateContext> Load(WebConfig config) =>
+    private static TlsLoadResult<SslStreamCertificateContext> Load(WebConfig config) =>
         new TlsFiles
         {
             Certificate = config.TlsCertFile,
@@ -176,7 +176,7 @@ internal sealed class WebServer : IAsyncDisposable
         options.UseHttps(
             new TlsHandshakeCallbackOptions
             {
-                HandshakeTimeout = s_patience,
+                HandshakeTimeout = s_timeout,
                 OnConnection = _ =>
                     ValueTask.FromResult(
                         new SslServerAuthenticationOptions
@@ -189,12 +189,12 @@ internal sealed class WebServer : IAsyncDisposable
         );
     }
 
-    private static async Task<IReadOnlyList<EndPoint>> EndPointsAsync(WebConfig config)
+    private static async Task<IReadOnlyList<EndPoint>> ResolveEndPointsAsync(WebConfig config)
     {
         List<EndPoint> endPoints = [];
         foreach (var bind in config.Listen)
         {
-            if (Target.AtPath(bind.Host).SocketEndPoint is { } socket)
+            if (Target.FromSocketPath(bind.Host).SocketEndPoint is { } socket)
                 endPoints.Add(socket);
             else if (bind.Host == "*")
                 endPoints.Add(new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, bind.Port));
@@ -202,7 +202,7 @@ internal sealed class WebServer : IAsyncDisposable
                 endPoints.Add(new IPEndPoint(address, bind.Port));
             else
                 endPoints.AddRange(
-                    (await NameLookup.AddressesAsync(bind.Host).ConfigureAwait(false)).Select(
+                    (await NameLookup.GetAddressesAsync(bind.Host).ConfigureAwait(false)).Select(
                         resolved => new IPEndPoint(resolved, bind.Port)
                     )
                 );

@@ -7,16 +7,16 @@ namespace Dcp.Server.Web;
 /// <summary>The browsers that have logged in. Sessions end with the process. Any thread.</summary>
 internal sealed class WebSessions(TimeProvider clock)
 {
-    private const int Most = 1000;
+    private const int MaxSessions = 1000;
 
-    private static readonly TimeSpan s_idleLimit = TimeSpan.FromHours(8);
+    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromHours(8);
 
     private readonly ConcurrentDictionary<string, WebSession> _byId = new(StringComparer.Ordinal);
 
-    internal WebSession Begin(WebLogin login)
+    internal WebSession Create(WebLogin login)
     {
-        if (_byId.Count >= Most)
-            Forget();
+        if (_byId.Count >= MaxSessions)
+            Evict();
         WebSession session = new(RandomText(), RandomText(), login) { LastSeen = clock.GetTimestamp() };
         _byId[session.Id] = session;
         return session;
@@ -29,29 +29,29 @@ internal sealed class WebSessions(TimeProvider clock)
     {
         if (!_byId.TryGetValue(id, out var session))
             return null;
-        if (clock.GetElapsedTime(session.LastSeen) < s_idleLimit && session.Login.HoldsIn(config))
+        if (clock.GetElapsedTime(session.LastSeen) < s_idleTimeout && session.Login.IsValidIn(config))
         {
             session.LastSeen = clock.GetTimestamp();
             return session;
         }
 
-        End(session);
+        Remove(session);
         return null;
     }
 
-    internal void End(WebSession session) => _byId.TryRemove(session.Id, out _);
+    internal void Remove(WebSession session) => _byId.TryRemove(session.Id, out _);
 
-    /// <summary>Makes room: removes expired sessions, or else the one that was idle longest.</summary>
-    private void Forget()
+    /// <summary>Removes expired sessions, or else the one that was idle longest.</summary>
+    private void Evict()
     {
         foreach (var session in _byId.Values)
         {
-            if (clock.GetElapsedTime(session.LastSeen) >= s_idleLimit)
-                End(session);
+            if (clock.GetElapsedTime(session.LastSeen) >= s_idleTimeout)
+                Remove(session);
         }
 
-        if (_byId.Count >= Most && _byId.Values.MinBy(session => session.LastSeen) is { } oldest)
-            End(oldest);
+        if (_byId.Count >= MaxSessions && _byId.Values.MinBy(session => session.LastSeen) is { } oldest)
+            Remove(oldest);
     }
 
     private static string RandomText() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24));

@@ -29,19 +29,19 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
         await stream.WriteAsync(request, cancellation);
 
         // Read exactly one byte, so that plaintext after it cannot be mistaken for data received over TLS.
-        var answer = new byte[1];
-        await stream.ReadExactlyAsync(answer, cancellation);
-        if (answer[0] != (byte)'S')
+        var response = new byte[1];
+        await stream.ReadExactlyAsync(response, cancellation);
+        if (response[0] != (byte)'S')
         {
             return mode == SslMode.Prefer
                 ? stream
-                : throw new IOException($"the server does not support TLS, but sslmode={Word(mode)} requires it");
+                : throw new IOException($"the server does not support TLS, but sslmode={FormatMode(mode)} requires it");
         }
 
         SslStream encrypted = new(stream);
         try
         {
-            await encrypted.AuthenticateAsClientAsync(Options(), cancellation);
+            await encrypted.AuthenticateAsClientAsync(CreateOptions(), cancellation);
             return encrypted;
         }
         catch (Exception e) when (e is AuthenticationException or CryptographicException or UnauthorizedAccessException)
@@ -51,7 +51,7 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
         }
     }
 
-    private SslClientAuthenticationOptions Options()
+    private SslClientAuthenticationOptions CreateOptions()
     {
         SslClientAuthenticationOptions options = new() { TargetHost = host };
         if (mode is not (SslMode.VerifyCA or SslMode.VerifyFull))
@@ -79,7 +79,7 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
         return options;
     }
 
-    private static string Word(SslMode mode) =>
+    private static string FormatMode(SslMode mode) =>
         mode switch
         {
             SslMode.VerifyCA => "verify-ca",

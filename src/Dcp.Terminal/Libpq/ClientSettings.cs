@@ -13,7 +13,7 @@ internal static class ClientSettings
     {
         var host = settings.Host!;
         EndPoint endPoint =
-            host[0] is '/' or '@' ? SimpleQuerySettings.SocketOf($"{host}/.s.PGSQL.{settings.Port}")
+            host[0] is '/' or '@' ? SimpleQuerySettings.CreateUnixEndPoint($"{host}/.s.PGSQL.{settings.Port}")
             : IPAddress.TryParse(host, out var address) ? new IPEndPoint(address, settings.Port)
             : new DnsEndPoint(host, settings.Port);
         ClientEncryption encryption = new(settings.SslMode, host, settings.RootCertificate);

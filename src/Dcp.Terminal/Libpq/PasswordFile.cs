@@ -12,15 +12,15 @@ namespace Dcp.Terminal;
 internal static class PasswordFile
 {
     private const string Variable = "PGPASSFILE";
-    private const UnixFileMode ForOthers = (UnixFileMode)0b000_111_111;
+    private const UnixFileMode GroupAndOtherBits = (UnixFileMode)0b000_111_111;
 
     /// <summary>
     /// Default socket directories. Their passwords are listed under <c>localhost</c>.
     /// </summary>
-    private static readonly string[] s_usualSockets = ["/tmp", "/var/run/postgresql", "/run/postgresql"];
+    private static readonly string[] s_defaultSocketDirectories = ["/tmp", "/var/run/postgresql", "/run/postgresql"];
 
     /// <summary>The password file for these settings; null if none is set and there is no home directory.</summary>
-    public static string? PathFor(NpgsqlConnectionStringBuilder settings)
+    public static string? GetPath(NpgsqlConnectionStringBuilder settings)
     {
         if (settings.Passfile is { Length: > 0 } named)
             return named;
@@ -46,7 +46,7 @@ internal static class PasswordFile
 
             if (!File.Exists(path))
                 return null;
-            if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ForOthers) != 0)
+            if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & GroupAndOtherBits) != 0)
             {
                 warn($"password file \"{path}\" has group or world access; permissions should be u=rw (0600) or less");
                 return null;
@@ -64,24 +64,30 @@ internal static class PasswordFile
     /// <summary>The password in the first matching line.</summary>
     public static string? Find(IEnumerable<string> lines, string host, int port, string database, string user)
     {
-        string[] wanted = [s_usualSockets.Contains(host.TrimEnd('/')) ? "localhost" : host, $"{port}", database, user];
+        string[] expected =
+        [
+            s_defaultSocketDirectories.Contains(host.TrimEnd('/')) ? "localhost" : host,
+            $"{port}",
+            database,
+            user,
+        ];
         foreach (var line in lines)
         {
             if (line.Length == 0 || line[0] == '#')
                 continue;
             ReadOnlySpan<char> rest = line;
-            var fits = true;
-            for (var i = 0; fits && i < wanted.Length; i++)
-                fits = SkipField(ref rest, wanted[i]);
-            if (fits)
-                return Field(rest);
+            var matches = true;
+            for (var i = 0; matches && i < expected.Length; i++)
+                matches = SkipField(ref rest, expected[i]);
+            if (matches)
+                return ReadField(rest);
         }
 
         return null;
     }
 
     /// <summary>Consumes a field and its colon. False if the field does not match or ends the line.</summary>
-    private static bool SkipField(ref ReadOnlySpan<char> rest, string wanted)
+    private static bool SkipField(ref ReadOnlySpan<char> rest, string expected)
     {
         if (rest.StartsWith("*:"))
         {
@@ -92,7 +98,7 @@ internal static class PasswordFile
         var at = 0;
         for (var i = 0; i < rest.Length; i++)
         {
-            if (rest[i] == ':' && at == wanted.Length)
+            if (rest[i] == ':' && at == expected.Length)
             {
                 rest = rest[(i + 1)..];
                 return true;
@@ -100,7 +106,7 @@ internal static class PasswordFile
 
             if (rest[i] == '\\' && ++i == rest.Length)
                 return false;
-            if (at == wanted.Length || rest[i] != wanted[at++])
+            if (at == expected.Length || rest[i] != expected[at++])
                 return false;
         }
 
@@ -108,7 +114,7 @@ internal static class PasswordFile
     }
 
     /// <summary>Reads the last field, up to the first unescaped colon.</summary>
-    private static string Field(ReadOnlySpan<char> rest)
+    private static string ReadField(ReadOnlySpan<char> rest)
     {
         StringBuilder field = new();
         for (var i = 0; i < rest.Length && rest[i] != ':'; i++)

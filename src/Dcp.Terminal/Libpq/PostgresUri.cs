@@ -16,7 +16,7 @@ internal sealed class PostgresUri
         WithoutPassword = withoutPassword;
         Settings = settings.Build();
         Hosts = settings.Hosts;
-        IsSpread = settings.IsSpread;
+        IsLoadBalanced = settings.IsLoadBalanced;
         Ignored = [.. settings.Ignored];
     }
 
@@ -34,7 +34,7 @@ internal sealed class PostgresUri
     /// <summary>
     /// True if connections are distributed round-robin; false if all go to the first reachable host.
     /// </summary>
-    public bool IsSpread { get; }
+    public bool IsLoadBalanced { get; }
 
     /// <summary>Parameters that are accepted but have no effect.</summary>
     public IReadOnlyList<string> Ignored { get; }
@@ -53,11 +53,11 @@ internal sealed class PostgresUri
             ?? throw new BadInputException(
                 "the URI must begin with postgresql://, as in postgresql://user:password@host:5432/database"
             );
-        var (location, query) = CutAt(uri[scheme.Length..], '?');
-        var (authority, database) = CutAt(location, '/');
+        var (location, query) = SplitAt(uri[scheme.Length..], '?');
+        var (authority, database) = SplitAt(location, '/');
         var at = authority.LastIndexOf('@');
-        var (user, password) = CutAt(at < 0 ? "" : authority[..at], ':');
-        (string Host, string? Port)[] hosts = [.. authority[(at + 1)..].Split(',').Select(CutHost)];
+        var (user, password) = SplitAt(at < 0 ? "" : authority[..at], ':');
+        (string Host, string? Port)[] hosts = [.. authority[(at + 1)..].Split(',').Select(SplitHost)];
 
         Set(settings, "user", user);
         Set(settings, "password", password);
@@ -69,7 +69,7 @@ internal sealed class PostgresUri
         List<string> shown = [];
         foreach (var pair in (query ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
-            var (encoded, value) = CutAt(pair, '=');
+            var (encoded, value) = SplitAt(pair, '=');
             var name = Decode(encoded);
             Set(settings, name, value);
             if (name is not ("password" or "sslpassword"))
@@ -91,16 +91,16 @@ internal sealed class PostgresUri
             settings.Set(name, Decode(value));
     }
 
-    private static (string Before, string? After) CutAt(string text, char separator)
+    private static (string Before, string? After) SplitAt(string text, char separator)
     {
         var at = text.IndexOf(separator, StringComparison.Ordinal);
         return at < 0 ? (text, null) : (text[..at], text[(at + 1)..]);
     }
 
-    private static (string Host, string? Port) CutHost(string text)
+    private static (string Host, string? Port) SplitHost(string text)
     {
         if (!text.StartsWith('['))
-            return CutAt(text, ':');
+            return SplitAt(text, ':');
 
         var end = text.IndexOf(']', StringComparison.Ordinal);
         if (end < 0)

@@ -8,7 +8,7 @@ namespace Dcp.Terminal;
 /// <param name="port">Default port.</param>
 internal sealed class PostgresUriSettings(string? database = null, int port = 5432)
 {
-    private const string Known =
+    private const string KnownParameters =
         "host, port, dbname, user, password, passfile, sslmode, sslnegotiation, sslrootcert, sslcert, sslkey, sslpassword, channel_binding, connect_timeout, "
         + "application_name, options, load_balance_hosts";
 
@@ -16,7 +16,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     private const string SystemAuthorities = "system";
 
     /// <summary>The longest finite timeout that Npgsql accepts, in seconds.</summary>
-    private const int LongestTimeout = 1024;
+    private const int MaxTimeoutSeconds = 1024;
 
     /// <summary>
     /// libpq's other parameters, then those that Supabase and Vercel add for Prisma and node-postgres.
@@ -82,7 +82,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     /// True if connections are distributed across the hosts (<c>load_balance_hosts=random</c>); false if all go to the
     /// first reachable host.
     /// </summary>
-    public bool IsSpread { get; private set; }
+    public bool IsLoadBalanced { get; private set; }
 
     /// <summary>The hosts and their ports. Valid after <see cref="Build"/>.</summary>
     public IReadOnlyList<(string Host, int Port)> Hosts =>
@@ -97,7 +97,10 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                 _hosts = value.Split(',');
                 break;
             case "port":
-                _ports = [.. value.Split(',').Select(one => one.Length == 0 ? port : Number(name, one, 1, 65535))];
+                _ports =
+                [
+                    .. value.Split(',').Select(item => item.Length == 0 ? port : ParseNumber(name, item, 1, 65535)),
+                ];
                 break;
             case "dbname":
                 _settings.Database = value;
@@ -112,7 +115,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                 _settings.Passfile = value;
                 break;
             case "connect_timeout":
-                _settings.Timeout = Math.Min(Number(name, value, 0, int.MaxValue), LongestTimeout);
+                _settings.Timeout = Math.Min(ParseNumber(name, value, 0, int.MaxValue), MaxTimeoutSeconds);
                 break;
             case "application_name":
                 _settings.ApplicationName = value;
@@ -121,25 +124,25 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                 _settings.Options = value;
                 break;
             case "load_balance_hosts":
-                IsSpread = value switch
+                IsLoadBalanced = value switch
                 {
                     "disable" => false,
                     "random" => true,
-                    _ => throw Wrong(name, value, "disable or random"),
+                    _ => throw InvalidValue(name, value, "disable or random"),
                 };
                 break;
             case var other when s_ignored.Contains(other):
                 Ignored.Add(other);
                 break;
-            case var other when SetTls(other, value):
+            case var other when TrySetTls(other, value):
                 break;
             default:
-                throw new BadInputException($"unknown URI parameter '{name}'; supported parameters: {Known}");
+                throw new BadInputException($"unknown URI parameter '{name}'; supported parameters: {KnownParameters}");
         }
     }
 
     /// <summary>Returns false if this is not a TLS parameter.</summary>
-    private bool SetTls(string name, string value)
+    private bool TrySetTls(string name, string value)
     {
         switch (name)
         {
@@ -152,7 +155,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                 {
                     "postgres" => SslNegotiation.Postgres,
                     "direct" => SslNegotiation.Direct,
-                    _ => throw Wrong(name, value, "postgres or direct"),
+                    _ => throw InvalidValue(name, value, "postgres or direct"),
                 };
                 break;
             case "channel_binding":
@@ -161,7 +164,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                     "disable" => ChannelBinding.Disable,
                     "prefer" => ChannelBinding.Prefer,
                     "require" => ChannelBinding.Require,
-                    _ => throw Wrong(name, value, "disable, prefer or require"),
+                    _ => throw InvalidValue(name, value, "disable, prefer or require"),
                 };
                 break;
             case "sslrootcert":
@@ -206,14 +209,14 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         return _settings;
     }
 
-    private static int Number(string name, string value, int minimum, int maximum) =>
+    private static int ParseNumber(string name, string value, int minimum, int maximum) =>
         int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && number >= minimum
         && number <= maximum
             ? number
-            : throw Wrong(name, value, $"a number from {minimum} to {maximum}");
+            : throw InvalidValue(name, value, $"a number from {minimum} to {maximum}");
 
-    private static BadInputException Wrong(string name, string value, string allowed) =>
+    private static BadInputException InvalidValue(string name, string value, string allowed) =>
         new($"the URI's {name} '{value}' is not {allowed}");
 
     private static SslMode ReadSslMode(string value) =>
@@ -225,6 +228,6 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
             "require" => SslMode.Require,
             "verify-ca" => SslMode.VerifyCA,
             "verify-full" => SslMode.VerifyFull,
-            _ => throw Wrong("sslmode", value, "disable, allow, prefer, require, verify-ca or verify-full"),
+            _ => throw InvalidValue("sslmode", value, "disable, allow, prefer, require, verify-ca or verify-full"),
         };
 }

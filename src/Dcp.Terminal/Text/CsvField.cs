@@ -4,14 +4,14 @@ namespace Dcp.Terminal;
 public static class CsvField
 {
     /// <summary>Quotes the value if necessary.</summary>
-    public static string Of(string value) =>
+    public static string Escape(string value) =>
         value.AsSpan().IndexOfAny(",\"\r\n") < 0
             ? value
             : $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary>Also prefixes an apostrophe to text that a spreadsheet would treat as a formula.</summary>
-    public static string OfText(string value) =>
-        Of(
+    public static string EscapeText(string value) =>
+        Escape(
             value.Length > 0 && value[0] is '=' or '@' or '+'
             || (value.Length > 1 && value[0] == '-' && !char.IsAsciiDigit(value[1]))
                 ? "'" + value

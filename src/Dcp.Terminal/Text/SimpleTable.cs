@@ -9,7 +9,7 @@ namespace Dcp.Terminal;
 internal static class SimpleTable
 {
     // A narrower column would be unreadable.
-    private const int Least = 20;
+    private const int MinColumnWidth = 20;
 
     /// <param name="width">The terminal's width, to which the last column is wrapped; null for no limit.</param>
     public static string Format(
@@ -19,10 +19,10 @@ internal static class SimpleTable
     )
     {
         int[] widths = [.. columns.Select((c, i) => rows.Select(r => r[i].Length).Append(c.Heading.Length).Max())];
-        var before = widths[..^1].Sum(one => one + 2);
+        var before = widths[..^1].Sum(item => item + 2);
         if (width is int limit && before + widths[^1] > limit)
         {
-            widths[^1] = Math.Max(limit - before, Least);
+            widths[^1] = Math.Max(limit - before, MinColumnWidth);
             rows =
             [
                 .. rows.Select(row =>
@@ -36,10 +36,10 @@ internal static class SimpleTable
         }
 
         StringBuilder text = new();
-        Row(text, columns, widths, [.. columns.Select(c => c.Heading)]);
-        Dashes(text, widths);
+        AppendRow(text, columns, widths, [.. columns.Select(c => c.Heading)]);
+        AppendDashes(text, widths);
         foreach (var row in rows)
-            Row(text, columns, widths, row);
+            AppendRow(text, columns, widths, row);
         return text.ToString();
     }
 
@@ -50,15 +50,15 @@ internal static class SimpleTable
         Column[] columns = [new("", IsNumber: false), new("", IsNumber: false)];
         StringBuilder text = new();
         foreach (var (name, value) in pairs)
-            Row(text, columns, widths, [name, value]);
-        Dashes(text, widths);
+            AppendRow(text, columns, widths, [name, value]);
+        AppendDashes(text, widths);
         return text.ToString();
     }
 
-    private static void Dashes(StringBuilder text, int[] widths) =>
+    private static void AppendDashes(StringBuilder text, int[] widths) =>
         text.AppendJoin("  ", widths.Select(w => new string('-', w))).Append('\n');
 
-    private static void Row(
+    private static void AppendRow(
         StringBuilder text,
         IReadOnlyList<Column> columns,
         int[] widths,

@@ -8,16 +8,16 @@ public static class TextWidth
     /// <summary>The width used for files and pipes.</summary>
     public const int Default = 120;
 
-    private const int Least = 40;
+    private const int MinWidth = 40;
 
     /// <summary>The terminal's width in columns, or the default if stdout is redirected.</summary>
-    public static int OfOutput()
+    public static int GetOutputWidth()
     {
         if (Console.IsOutputRedirected)
             return Default;
         try
         {
-            return Math.Max(Console.WindowWidth, Least);
+            return Math.Max(Console.WindowWidth, MinWidth);
         }
         catch (IOException)
         {
@@ -27,7 +27,7 @@ public static class TextWidth
     }
 
     /// <summary>The terminal's width in columns, or null (no limit) if stdout is redirected.</summary>
-    public static int? OfTerminal() => Console.IsOutputRedirected ? null : OfOutput();
+    public static int? GetTerminalWidth() => Console.IsOutputRedirected ? null : GetOutputWidth();
 
     /// <summary>Wraps text at spaces, and splits words that are longer than a line.</summary>
     /// <param name="indent">Prefix for every line except the first.</param>

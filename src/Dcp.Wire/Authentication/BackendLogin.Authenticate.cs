@@ -8,15 +8,15 @@ namespace Dcp.Wire.Authentication;
 
 public sealed partial class BackendLogin
 {
-    private const string WrongType = "wrong password type";
+    private const string WrongTypeMessage = "wrong password type";
 
     private LoginStep Authenticate(AuthenticationMessage message, IBufferWriter<byte> output) =>
         message.Kind switch
         {
             AuthenticationKind.Ok => Accept(),
-            AuthenticationKind.CleartextPassword when _stage == Stage.Asked => SendPassword(output),
-            AuthenticationKind.Md5Password when _stage == Stage.Asked => SendMd5(message.Data, output),
-            AuthenticationKind.Sasl when _stage == Stage.Asked => BeginSasl(message.Mechanisms(), output),
+            AuthenticationKind.CleartextPassword when _stage == Stage.StartupSent => SendPassword(output),
+            AuthenticationKind.Md5Password when _stage == Stage.StartupSent => SendMd5(message.Data, output),
+            AuthenticationKind.Sasl when _stage == Stage.StartupSent => BeginSasl(message.GetMechanisms(), output),
             AuthenticationKind.SaslContinue when _stage == Stage.SaslContinue => ContinueSasl(message.Data, output),
             AuthenticationKind.SaslFinal when _stage == Stage.SaslFinal => FinishSasl(message.Data),
             AuthenticationKind.CleartextPassword or AuthenticationKind.Md5Password or AuthenticationKind.Sasl => Fail(
@@ -30,8 +30,8 @@ public sealed partial class BackendLogin
 
     private LoginStep Accept()
     {
-        // Once SCRAM has begun, the server has to prove its identity before its answer counts.
-        if (_stage is not (Stage.Asked or Stage.Answered))
+        // Once SCRAM has begun, the server has to prove its identity before its response counts.
+        if (_stage is not (Stage.StartupSent or Stage.PasswordSent))
             return Fail("authentication ended out of order");
         _stage = Stage.Accepted;
         return LoginStep.Continue;
@@ -40,8 +40,8 @@ public sealed partial class BackendLogin
     private LoginStep SendPassword(IBufferWriter<byte> output)
     {
         if (_credentials.Secret.Kind != SecretKind.Plain)
-            return FailType("cannot do clear-text authentication: no clear-text password is known");
-        return Answer(output, Encoding.UTF8.GetString(_credentials.Secret.Password));
+            return FailWrongType("cannot do clear-text authentication: no clear-text password is known");
+        return WritePassword(output, Encoding.UTF8.GetString(_credentials.Secret.Password));
     }
 
     private LoginStep SendMd5(ReadOnlySpan<byte> salt, IBufferWriter<byte> output)
@@ -52,8 +52,8 @@ public sealed partial class BackendLogin
             var hash =
                 secret.Kind == SecretKind.Plain ? Md5Password.Hash(_credentials.User, secret.Password) : secret.Md5Hash;
             return hash is null
-                ? FailType("cannot do MD5 authentication: wrong password type")
-                : Answer(output, Md5Password.Respond(hash, salt));
+                ? FailWrongType("cannot do MD5 authentication: wrong password type")
+                : WritePassword(output, Md5Password.ComputeResponse(hash, salt));
         }
         catch (CryptographicException exception)
         {
@@ -61,16 +61,16 @@ public sealed partial class BackendLogin
         }
     }
 
-    private LoginStep Answer(IBufferWriter<byte> output, string password)
+    private LoginStep WritePassword(IBufferWriter<byte> output, string password)
     {
         FrontendMessages.WritePassword(output, password);
-        _stage = Stage.Answered;
+        _stage = Stage.PasswordSent;
         return LoginStep.Continue;
     }
 
     private LoginStep BeginSasl(IReadOnlyList<string> mechanisms, IBufferWriter<byte> output)
     {
-        if (!TryBinding(mechanisms, out var binding))
+        if (!TrySelectBinding(mechanisms, out var binding))
             return Fail("none of the server's SASL authentication mechanisms are supported");
         var secret = _credentials.Secret;
         if (_credentials.Keys is { } keys)
@@ -78,13 +78,13 @@ public sealed partial class BackendLogin
         else if (secret.Kind == SecretKind.Plain)
             _scram = new(secret.Password, _cache, binding);
         else if (secret.Kind != SecretKind.Scram)
-            return FailType("cannot do SCRAM authentication: wrong password type");
+            return FailWrongType("cannot do SCRAM authentication: wrong password type");
         else
-            return FailType(
+            return FailWrongType(
                 "cannot do SCRAM authentication: password is SCRAM secret but client authentication did not "
                     + "provide SCRAM keys"
             );
-        FrontendMessages.WriteSaslInitialResponse(output, _scram.Mechanism, _scram.First());
+        FrontendMessages.WriteSaslInitialResponse(output, _scram.Mechanism, _scram.CreateFirstMessage());
         _stage = Stage.SaslContinue;
         return LoginStep.Continue;
     }
@@ -93,7 +93,7 @@ public sealed partial class BackendLogin
     /// Chooses the strongest mechanism that both sides support, and the flag that reveals a removed offer to the
     /// server.
     /// </summary>
-    private bool TryBinding(IReadOnlyList<string> mechanisms, [NotNullWhen(true)] out ChannelBinding? binding)
+    private bool TrySelectBinding(IReadOnlyList<string> mechanisms, [NotNullWhen(true)] out ChannelBinding? binding)
     {
         binding = _binding.IsBound && mechanisms.Contains(ScramMechanism.Sha256Plus) ? _binding : null;
         if (binding is null && mechanisms.Contains(ScramMechanism.Sha256))
@@ -114,9 +114,9 @@ public sealed partial class BackendLogin
     {
         if (!_scram!.TryFinish(data))
             return Fail(_scram.Error!);
-        _stage = Stage.Answered;
+        _stage = Stage.PasswordSent;
         return LoginStep.Continue;
     }
 
-    private LoginStep FailType(string reason) => Fail(WrongType, reason);
+    private LoginStep FailWrongType(string reason) => Fail(WrongTypeMessage, reason);
 }

@@ -21,7 +21,7 @@ public sealed partial class BackendLogin
     private readonly List<KeyValuePair<string, string>> _parameters = [];
     private readonly List<ErrorFields> _notices = [];
     private ScramClient? _scram;
-    private Stage _stage = Stage.Asked;
+    private Stage _stage = Stage.StartupSent;
 
     /// <param name="cache">The cache for SCRAM keys; null to derive them at each login.</param>
     /// <param name="binding">For a connection over TLS; SCRAM-SHA-256-PLUS is chosen if it is bound and the server
@@ -43,10 +43,10 @@ public sealed partial class BackendLogin
     private enum Stage
     {
         /// <summary>The startup packet was sent. The server may ask for a password or accept the login.</summary>
-        Asked,
+        StartupSent,
 
         /// <summary>A password was sent. The server can only accept or refuse.</summary>
-        Answered,
+        PasswordSent,
         SaslContinue,
         SaslFinal,
         Accepted,
@@ -86,7 +86,7 @@ public sealed partial class BackendLogin
         && _scram!.WillDerive(message.Data);
 
     /// <param name="type">The message's type byte.</param>
-    /// <param name="output">Receives the answer, if there is one.</param>
+    /// <param name="output">Receives the response, if there is one.</param>
     public LoginStep Receive(byte type, ReadOnlySpan<byte> body, IBufferWriter<byte> output)
     {
         if (_stage is Stage.Done or Stage.Failed)
@@ -96,38 +96,38 @@ public sealed partial class BackendLogin
             case BackendCode.Authentication:
                 return AuthenticationMessage.TryParse(body, out var message)
                     ? Authenticate(message, output)
-                    : Malformed(type);
+                    : FailMalformed(type);
             case BackendCode.ErrorResponse:
-                return ErrorFields.TryParse(body, out var fields) ? Refused(fields!) : Malformed(type);
+                return ErrorFields.TryParse(body, out var fields) ? FailWithServerError(fields!) : FailMalformed(type);
             case BackendCode.NoticeResponse:
                 if (_notices.Count < MaxNotices && ErrorFields.TryParse(body, out var notice))
                     _notices.Add(notice!);
                 return LoginStep.Continue;
-            case BackendCode.NegotiateProtocolVersion when _stage == Stage.Asked:
+            case BackendCode.NegotiateProtocolVersion when _stage == Stage.StartupSent:
                 return Negotiate(body);
             case BackendCode.ParameterStatus when _stage == Stage.Accepted:
                 return ReceiveParameter(body);
             case BackendCode.BackendKeyData when _stage == Stage.Accepted:
                 if (!BackendKeyDataMessage.TryParse(body, out var key))
-                    return Malformed(type);
+                    return FailMalformed(type);
                 ProcessId = key.ProcessId;
                 CancelKey = key.Key.ToArray();
                 return LoginStep.Continue;
             case BackendCode.ReadyForQuery when _stage == Stage.Accepted:
                 if (!ReadyForQueryMessage.TryParse(body, out var ready))
-                    return Malformed(type);
+                    return FailMalformed(type);
                 Status = ready.Status;
                 _stage = Stage.Done;
                 return LoginStep.Done;
             default:
-                return Fail($"unexpected message '{Printable(type)}'");
+                return Fail($"unexpected message '{ToPrintable(type)}'");
         }
     }
 
     private LoginStep ReceiveParameter(ReadOnlySpan<byte> body)
     {
         if (!ParameterStatusMessage.TryParse(body, out var message))
-            return Malformed((byte)BackendCode.ParameterStatus);
+            return FailMalformed((byte)BackendCode.ParameterStatus);
         if (_parameters.Count >= MaxParameters)
             return Fail("too many parameters");
         var name = Encoding.UTF8.GetString(message.Name);
@@ -139,7 +139,7 @@ public sealed partial class BackendLogin
     private LoginStep Negotiate(ReadOnlySpan<byte> body)
     {
         if (!NegotiateProtocolVersionMessage.TryParse(body, out var message))
-            return Malformed((byte)BackendCode.NegotiateProtocolVersion);
+            return FailMalformed((byte)BackendCode.NegotiateProtocolVersion);
         // Negotiation only lowers the version. A newer one than requested is not supported.
         if (StartupCode.Major(message!.Version) != 3 || message.Version > Version)
             return Fail("the server chose a protocol version that was not requested");
@@ -148,7 +148,7 @@ public sealed partial class BackendLogin
         return LoginStep.Continue;
     }
 
-    private LoginStep Refused(ErrorFields error)
+    private LoginStep FailWithServerError(ErrorFields error)
     {
         Failure = new($"server login failed: {error.Severity} {error.Message}", error.SqlState, error)
         {
@@ -158,7 +158,7 @@ public sealed partial class BackendLogin
         return LoginStep.Failed;
     }
 
-    private LoginStep Malformed(byte type) => Fail($"malformed message '{Printable(type)}'");
+    private LoginStep FailMalformed(byte type) => Fail($"malformed message '{ToPrintable(type)}'");
 
     private LoginStep Fail(string text, string? reason = null)
     {
@@ -167,5 +167,5 @@ public sealed partial class BackendLogin
         return LoginStep.Failed;
     }
 
-    private static char Printable(byte type) => type is > 32 and < 127 ? (char)type : '?';
+    private static char ToPrintable(byte type) => type is > 32 and < 127 ? (char)type : '?';
 }

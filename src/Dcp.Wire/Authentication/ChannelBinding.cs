@@ -33,5 +33,5 @@ public sealed class ChannelBinding
         new("p=tls-server-end-point,,", certificateHash.ToArray());
 
     /// <summary>The attribute <c>c</c> of the client's final message.</summary>
-    internal string Encoded() => StrictBase64.Encode([.. StrictBase64.Raw(Header), .. _data]);
+    internal string Encode() => StrictBase64.Encode([.. StrictBase64.ToLatin1Bytes(Header), .. _data]);
 }

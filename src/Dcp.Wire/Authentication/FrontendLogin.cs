@@ -15,32 +15,32 @@ namespace Dcp.Wire.Authentication;
 public sealed class FrontendLogin
 {
     /// <summary>For the log, because no password can succeed.</summary>
-    private const string Md5Alone = "the user's stored secret is an MD5 hash, which SCRAM cannot use";
+    private const string Md5SecretReason = "the user's stored secret is an MD5 hash, which SCRAM cannot use";
 
     private readonly LoginMethod _method;
     private readonly string _user;
     private readonly UserSecret _secret;
     private readonly FrontendLoginOptions _options;
-    private readonly ChannelBinding? _offered;
+    private readonly ChannelBinding? _offeredBinding;
     private byte[] _salt = [];
     private ScramServer? _scram;
     private Expected _expected = Expected.Nothing;
 
     /// <param name="secret">The user's secret; <see cref="UserSecret.UnknownUser"/> if there is no such user.</param>
-    /// <param name="offered">A bound one offers SCRAM-SHA-256-PLUS, for clients with TLS; null does not.</param>
+    /// <param name="offeredBinding">A bound one offers SCRAM-SHA-256-PLUS, for clients with TLS; null does not.</param>
     public FrontendLogin(
         LoginMethod method,
         string user,
         UserSecret secret,
         FrontendLoginOptions options,
-        ChannelBinding? offered = null
+        ChannelBinding? offeredBinding = null
     )
     {
         _method = method == LoginMethod.Md5 && secret.Kind == SecretKind.Scram ? LoginMethod.ScramSha256 : method;
         _user = user;
         _secret = secret;
         _options = options;
-        _offered = offered is { IsBound: true } ? offered : null;
+        _offeredBinding = offeredBinding is { IsBound: true } ? offeredBinding : null;
     }
 
     private enum Expected
@@ -70,7 +70,7 @@ public sealed class FrontendLogin
         _expected switch
         {
             Expected.Password => _secret.Kind == SecretKind.Scram,
-            Expected.SaslInitial => _secret.Kind == SecretKind.Plain && !_secret.IsDerived(_user, _options),
+            Expected.SaslInitial => _secret.Kind == SecretKind.Plain && !_secret.HasCachedVerifier(_user, _options),
             _ => false,
         };
 
@@ -92,12 +92,12 @@ public sealed class FrontendLogin
                 _expected = Expected.Password;
                 return LoginStep.Continue;
             case LoginMethod.Md5:
-                _salt = RandomStock.Take(4);
+                _salt = RandomBuffer.GetBytes(4);
                 BackendMessages.WriteAuthenticationMd5Password(output, _salt);
                 _expected = Expected.Password;
                 return LoginStep.Continue;
             default:
-                if (_offered is null)
+                if (_offeredBinding is null)
                     BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256);
                 else
                     BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256Plus, ScramMechanism.Sha256);
@@ -126,26 +126,27 @@ public sealed class FrontendLogin
         if (!PasswordMessage.TryParse(body, out var message))
             return Fail("invalid password packet", "malformed", SqlState.ProtocolViolation);
         if (message.Password.IsEmpty)
-            return WrongPassword("empty password");
+            return FailPassword("empty password");
         try
         {
-            var fits = _method == LoginMethod.Md5 ? FitsMd5(message.Password) : FitsClearText(message.Password);
-            return fits ? Succeed(Keys) : WrongPassword("password does not match");
+            var isMatch =
+                _method == LoginMethod.Md5 ? MatchesMd5(message.Password) : MatchesClearText(message.Password);
+            return isMatch ? Succeed(Keys) : FailPassword("password does not match");
         }
         catch (CryptographicException exception)
         {
-            return WrongPassword(exception.Message);
+            return FailPassword(exception.Message);
         }
     }
 
-    private bool FitsMd5(ReadOnlySpan<byte> response)
+    private bool MatchesMd5(ReadOnlySpan<byte> response)
     {
         // A user without a usable secret needs the same work as any other.
         var hash = _secret.Kind == SecretKind.Md5 ? _secret.Md5Hash : Md5Password.Hash(_user, _secret.Password);
         return Md5Password.Verify(hash!, _salt, response) && _secret.Kind is SecretKind.Md5 or SecretKind.Plain;
     }
 
-    private bool FitsClearText(ReadOnlySpan<byte> password)
+    private bool MatchesClearText(ReadOnlySpan<byte> password)
     {
         switch (_secret.Kind)
         {
@@ -153,31 +154,31 @@ public sealed class FrontendLogin
                 return CryptographicOperations.FixedTimeEquals(password, _secret.Password);
             case SecretKind.Md5:
                 return CryptographicOperations.FixedTimeEquals(
-                    Bytes(Md5Password.Hash(_user, password)),
-                    Bytes(_secret.Md5Hash!)
+                    ToAscii(Md5Password.Hash(_user, password)),
+                    ToAscii(_secret.Md5Hash!)
                 );
             case SecretKind.Scram:
-                Keys = _options.Cache.Check(password, _secret.Verifier!);
+                Keys = _options.Cache.Verify(password, _secret.Verifier!);
                 return Keys is not null;
             default:
                 return false;
         }
     }
 
-    private static byte[] Bytes(string text) => Encoding.ASCII.GetBytes(text);
+    private static byte[] ToAscii(string text) => Encoding.ASCII.GetBytes(text);
 
     private LoginStep BeginSasl(ReadOnlySpan<byte> body, IBufferWriter<byte> output)
     {
         if (!SaslInitialResponse.TryParse(body, out var message) || message.Data.IsNull)
-            return BadSasl("malformed SASLInitialResponse");
+            return FailSasl("malformed SASLInitialResponse");
         _scram = _secret.Kind switch
         {
-            SecretKind.Scram => new ScramServer(_secret.Verifier!, _offered),
-            SecretKind.Plain => new ScramServer(_secret.VerifierFor(_user, _options), _offered),
-            _ => ScramServer.Mock(_options.Salts, _user, _options.Iterations, _offered),
+            SecretKind.Scram => new ScramServer(_secret.Verifier!, _offeredBinding),
+            SecretKind.Plain => new ScramServer(_secret.GetVerifier(_user, _options), _offeredBinding),
+            _ => ScramServer.CreateMock(_options.Salts, _user, _options.Iterations, _offeredBinding),
         };
         if (!_scram.TryBegin(message.Mechanism, message.Data.Bytes, out var first))
-            return BadSasl(_scram.Error!);
+            return FailSasl(_scram.Error!);
         BackendMessages.WriteAuthenticationSaslContinue(output, first);
         _expected = Expected.SaslFinal;
         return LoginStep.Continue;
@@ -187,20 +188,20 @@ public sealed class FrontendLogin
     {
         switch (_scram!.Finish(body, out var final))
         {
-            case ScramVerdict.Accepted:
+            case ScramResult.Accepted:
                 BackendMessages.WriteAuthenticationSaslFinal(output, final);
                 return Succeed(_secret.Kind == SecretKind.Scram ? _scram.Keys : null);
-            case ScramVerdict.WrongPassword:
-                var reason = _secret.Kind == SecretKind.Md5 ? Md5Alone : _scram.Error!;
+            case ScramResult.WrongPassword:
+                var reason = _secret.Kind == SecretKind.Md5 ? Md5SecretReason : _scram.Error!;
                 return Fail("SASL authentication failed", reason, SqlState.InvalidPassword);
             default:
-                return BadSasl(_scram.Error!);
+                return FailSasl(_scram.Error!);
         }
     }
 
-    private LoginStep BadSasl(string reason) => Fail("SASL authentication failed", reason, SqlState.ProtocolViolation);
+    private LoginStep FailSasl(string reason) => Fail("SASL authentication failed", reason, SqlState.ProtocolViolation);
 
-    private LoginStep WrongPassword(string reason) =>
+    private LoginStep FailPassword(string reason) =>
         Fail("password authentication failed", reason, SqlState.InvalidPassword);
 
     private LoginStep Succeed(ScramKeys? keys)

@@ -3,7 +3,7 @@ namespace Dcp.Wire.Authentication;
 /// <summary>The settings that all logins to this pooler share. Immutable; any thread.</summary>
 public sealed class FrontendLoginOptions
 {
-    public ScramSalts Salts { get; init; } = ScramSalts.Random();
+    public ScramSalts Salts { get; init; } = ScramSalts.CreateRandom();
 
     public ScramKeyCache Cache { get; init; } = new();
 

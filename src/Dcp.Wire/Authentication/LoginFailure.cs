@@ -4,7 +4,7 @@ namespace Dcp.Wire.Authentication;
 /// <param name="Message">The text for the log, and for the client if <paramref name="ServerError"/> is null. Contains
 /// no secret.</param>
 /// <param name="SqlState">The SQLSTATE of the client's error.</param>
-/// <param name="ServerError">The server's answer, if the server has refused the login.</param>
+/// <param name="ServerError">The server's response, if the server has refused the login.</param>
 public sealed record LoginFailure(string Message, string SqlState, ErrorFields? ServerError = null)
 {
     /// <summary>

@@ -30,18 +30,18 @@ public static class Md5Password
     /// <inheritdoc cref="Hash(string, ReadOnlySpan{byte})"/>
     public static string Hash(string user, string password) => Hash(user, Encoding.UTF8.GetBytes(password));
 
-    /// <summary>The answer to AuthenticationMD5Password.</summary>
+    /// <summary>The response to AuthenticationMD5Password.</summary>
     /// <param name="hash">A stored secret (<see cref="Hash(string, string)"/>).</param>
-    public static string Respond(string hash, ReadOnlySpan<byte> salt)
+    public static string ComputeResponse(string hash, ReadOnlySpan<byte> salt)
     {
         if (!IsHash(hash))
             throw new ArgumentException("Not an md5 secret.", nameof(hash));
         return Digest(Encoding.ASCII.GetBytes(hash, 3, Length - 3), salt);
     }
 
-    /// <summary>Checks a client's answer in a time that does not depend on its content.</summary>
+    /// <summary>Checks a client's response in a time that does not depend on its content.</summary>
     public static bool Verify(string hash, ReadOnlySpan<byte> salt, ReadOnlySpan<byte> response) =>
-        CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(Respond(hash, salt)), response);
+        CryptographicOperations.FixedTimeEquals(Encoding.ASCII.GetBytes(ComputeResponse(hash, salt)), response);
 
     /// <exception cref="CryptographicException">The system forbids MD5; the message says what to do.</exception>
     private static string Digest(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)

@@ -30,10 +30,10 @@ public static class SaslPrep
         if (!TryMap(password, out var mapped) || mapped.Count == 0)
             return false;
         var tables = SaslPrepTables.Instance;
-        if (mapped.Exists(tables.IsProhibited) || !FitsDirections(tables, mapped))
+        if (mapped.Exists(tables.IsProhibited) || !SatisfiesBidiRules(tables, mapped))
             return false;
         StringBuilder text = new();
-        foreach (var code in CompatibilityForm.Normalize(mapped))
+        foreach (var code in NfkcNormalizer.Normalize(mapped))
             text.Append(new Rune(code).ToString());
         prepared = Encoding.UTF8.GetBytes(text.ToString());
         return true;
@@ -50,7 +50,7 @@ public static class SaslPrep
             password = password[consumed..];
             if (tables.IsSpace(rune.Value))
                 mapped.Add(' ');
-            else if (!tables.IsNothing(rune.Value))
+            else if (!tables.MapsToNothing(rune.Value))
                 mapped.Add(rune.Value);
         }
         return true;
@@ -60,7 +60,7 @@ public static class SaslPrep
     /// RFC 3454, section 6: text with right-to-left characters must begin and end with one, and contain no
     /// left-to-right ones.
     /// </summary>
-    private static bool FitsDirections(SaslPrepTables tables, List<int> codes)
+    private static bool SatisfiesBidiRules(SaslPrepTables tables, List<int> codes)
     {
         if (!codes.Exists(tables.IsRightToLeft))
             return true;

@@ -22,7 +22,7 @@ internal sealed class SaslPrepTables
 
     public bool IsSpace(int code) => Contains("space", code);
 
-    public bool IsNothing(int code) => Contains("nothing", code);
+    public bool MapsToNothing(int code) => Contains("nothing", code);
 
     public bool IsProhibited(int code) => Contains("prohibited", code) || Contains("unassigned", code);
 
@@ -30,13 +30,13 @@ internal sealed class SaslPrepTables
 
     public bool IsLeftToRight(int code) => Contains("left-to-right", code);
 
-    public int CombiningClass(int code) => _combining.GetValueOrDefault(code);
+    public int GetCombiningClass(int code) => _combining.GetValueOrDefault(code);
 
     /// <summary>The full compatibility decomposition; null if the code point stays unchanged.</summary>
-    public int[]? Decomposition(int code) => _decomposed.GetValueOrDefault(code);
+    public int[]? GetDecomposition(int code) => _decomposed.GetValueOrDefault(code);
 
     /// <summary>The canonical composition of two code points; 0 if there is none.</summary>
-    public int Composition(int first, int second) => _composed.GetValueOrDefault((first, second));
+    public int GetComposition(int first, int second) => _composed.GetValueOrDefault((first, second));
 
     private bool Contains(string table, int code)
     {
@@ -83,31 +83,33 @@ internal sealed class SaslPrepTables
         switch (section)
         {
             case "combining":
-                var (first, last) = Range(sides[0]);
+                var (first, last) = ParseRange(sides[0]);
                 for (var code = first; code <= last; code++)
                     _combining[code] = int.Parse(sides[1], CultureInfo.InvariantCulture);
                 break;
             case "decomposed":
-                _decomposed[Hex(sides[0])] = [.. sides[1].Split('+').Select(Hex)];
+                _decomposed[ParseHex(sides[0])] = [.. sides[1].Split('+').Select(ParseHex)];
                 break;
             case "composed":
                 var pair = sides[0].Split('+');
-                _composed[(Hex(pair[0]), Hex(pair[1]))] = Hex(sides[1]);
+                _composed[(ParseHex(pair[0]), ParseHex(pair[1]))] = ParseHex(sides[1]);
                 break;
             default:
                 if (!_ranges.TryGetValue(section, out var ranges))
                     _ranges[section] = ranges = [];
-                ranges.Add(Range(entry));
+                ranges.Add(ParseRange(entry));
                 break;
         }
     }
 
-    private static (int First, int Last) Range(string text)
+    private static (int First, int Last) ParseRange(string text)
     {
         var hyphen = text.IndexOf('-');
-        return hyphen < 0 ? (Hex(text), Hex(text)) : (Hex(text[..hyphen]), Hex(text[(hyphen + 1)..]));
+        return hyphen < 0
+            ? (ParseHex(text), ParseHex(text))
+            : (ParseHex(text[..hyphen]), ParseHex(text[(hyphen + 1)..]));
     }
 
-    private static int Hex(string text) =>
+    private static int ParseHex(string text) =>
         int.Parse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 }

@@ -5,9 +5,9 @@ using System.Text;
 namespace Dcp.Wire.Authentication;
 
 /// <summary>
-/// The client's part of one SCRAM-SHA-256 exchange (RFC 5802, 7677), for a login to a server: <see cref="First"/>,
-/// <see cref="TryContinue"/>, <see cref="TryFinish"/>, each once and in this order. After false, <see cref="Error"/>
-/// has the reason. One thread at a time.
+/// The client's part of one SCRAM-SHA-256 exchange (RFC 5802, 7677), for a login to a server: <see
+/// cref="CreateFirstMessage"/>, <see cref="TryContinue"/>, <see cref="TryFinish"/>, each once and in this order. After
+/// false, <see cref="Error"/> has the reason. One thread at a time.
 /// </summary>
 public sealed class ScramClient
 {
@@ -21,12 +21,12 @@ public sealed class ScramClient
     private readonly string _firstBare;
     private ScramKeys? _keys;
     private byte[]? _authMessage;
-    private Stage _stage = Stage.First;
+    private Stage _stage = Stage.Initial;
 
     /// <summary>Logs in with a password.</summary>
     /// <param name="cache">The cache for derived keys; null to derive them each time.</param>
     public ScramClient(ReadOnlySpan<byte> password, ScramKeyCache? cache, ChannelBinding? binding = null)
-        : this(binding, ScramText.NewNonce(), "")
+        : this(binding, ScramReader.CreateNonce(), "")
     {
         _password = password.ToArray();
         _cache = cache;
@@ -37,7 +37,7 @@ public sealed class ScramClient
     /// iterations.
     /// </summary>
     public ScramClient(ScramKeys keys, ChannelBinding? binding = null)
-        : this(binding, ScramText.NewNonce(), "") => _keys = keys;
+        : this(binding, ScramReader.CreateNonce(), "") => _keys = keys;
 
     /// <summary>With a given nonce and name, for published test vectors.</summary>
     internal ScramClient(string nonce, string user, ReadOnlySpan<byte> password)
@@ -53,7 +53,7 @@ public sealed class ScramClient
 
     private enum Stage
     {
-        First,
+        Initial,
         Continue,
         Finish,
         Done,
@@ -68,12 +68,12 @@ public sealed class ScramClient
     /// <summary>The server has proved that it knows the user's secret.</summary>
     public bool IsDone => _stage == Stage.Done;
 
-    public byte[] First()
+    public byte[] CreateFirstMessage()
     {
-        if (_stage != Stage.First)
+        if (_stage != Stage.Initial)
             throw new InvalidOperationException("The exchange has begun already.");
         _stage = Stage.Continue;
-        return StrictBase64.Raw(_binding.Header + _firstBare);
+        return StrictBase64.ToLatin1Bytes(_binding.Header + _firstBare);
     }
 
     /// <summary>
@@ -85,15 +85,15 @@ public sealed class ScramClient
         final = [];
         if (_stage != Stage.Continue)
             return Fail("out of order");
-        if (Read(serverFirst, out var nonce, out var salt, out var iterations) is { } error)
+        if (ParseServerFirst(serverFirst, out var nonce, out var salt, out var iterations) is { } error)
             return Fail(error);
         _keys ??= _cache is null
             ? ScramKeys.Derive(_password, salt, iterations)
             : _cache.Get(_password, salt, iterations);
-        var withoutProof = $"c={_binding.Encoded()},r={nonce}";
-        _authMessage = ScramProof.AuthMessage(_firstBare, Encoding.Latin1.GetString(serverFirst), withoutProof);
+        var withoutProof = $"c={_binding.Encode()},r={nonce}";
+        _authMessage = ScramProof.BuildAuthMessage(_firstBare, Encoding.Latin1.GetString(serverFirst), withoutProof);
         var proof = ScramProof.Xor(_keys.ClientKey, ScramProof.Sign(_keys.StoredKey, _authMessage));
-        final = StrictBase64.Raw($"{withoutProof},p={StrictBase64.Encode(proof)}");
+        final = StrictBase64.ToLatin1Bytes($"{withoutProof},p={StrictBase64.Encode(proof)}");
         _stage = Stage.Finish;
         return true;
     }
@@ -104,7 +104,7 @@ public sealed class ScramClient
         if (
             _keys is not null
             || _stage != Stage.Continue
-            || Read(serverFirst, out _, out var salt, out var iterations) is not null
+            || ParseServerFirst(serverFirst, out _, out var salt, out var iterations) is not null
         )
             return false;
         return _cache is null || !_cache.Contains(_password, salt, iterations);
@@ -115,10 +115,10 @@ public sealed class ScramClient
     {
         if (_stage != Stage.Finish)
             return Fail("out of order");
-        if (!ScramText.IsPlausible(serverFinal))
+        if (!ScramReader.IsPlausible(serverFinal))
             return Fail("malformed server-final-message");
-        ScramText text = new(serverFinal);
-        if (!text.TryTakeAny(out var name, out var value))
+        ScramReader text = new(serverFinal);
+        if (!text.TryReadAny(out var name, out var value))
             return Fail("malformed server-final-message");
         if (name == 'e')
             return Fail($"error received from server in SCRAM exchange: {value}");
@@ -131,24 +131,29 @@ public sealed class ScramClient
     }
 
     /// <summary>Reads the server's first message. Returns the error, or null.</summary>
-    private string? Read(ReadOnlySpan<byte> serverFirst, out string nonce, out byte[] salt, out int iterations)
+    private string? ParseServerFirst(
+        ReadOnlySpan<byte> serverFirst,
+        out string nonce,
+        out byte[] salt,
+        out int iterations
+    )
     {
         const string malformed = "malformed server-first-message";
         nonce = "";
         salt = [];
         iterations = 0;
-        if (!ScramText.IsPlausible(serverFirst))
+        if (!ScramReader.IsPlausible(serverFirst))
             return malformed;
-        ScramText text = new(serverFirst);
-        if (!text.TryTake('r', out nonce) || !ScramText.IsPrintable(nonce))
+        ScramReader text = new(serverFirst);
+        if (!text.TryRead('r', out nonce) || !ScramReader.IsPrintable(nonce))
             return malformed;
         // The server must extend the client's nonce. An unchanged one would allow a replay of an old exchange.
         if (nonce.Length <= _nonce.Length || !nonce.StartsWith(_nonce, StringComparison.Ordinal))
             return "invalid SCRAM response (nonce mismatch)";
-        if (!text.TryTake('s', out var encoded) || !StrictBase64.TryDecode(encoded, out salt) || salt.Length == 0)
+        if (!text.TryRead('s', out var encoded) || !StrictBase64.TryDecode(encoded, out salt) || salt.Length == 0)
             return "malformed SCRAM message (invalid salt)";
         if (
-            !text.TryTake('i', out var count)
+            !text.TryRead('i', out var count)
             || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out iterations)
             || iterations < 1
         )

@@ -12,8 +12,8 @@ public sealed class ScramKeyCache
 {
     private readonly Lock _lock = new();
     private readonly byte[] _hashKey = RandomNumberGenerator.GetBytes(32);
-    private readonly Dictionary<Entry, LinkedListNode<(Entry Entry, ScramKeys Keys)>> _entries = [];
-    private readonly LinkedList<(Entry Entry, ScramKeys Keys)> _byUse = new();
+    private readonly Dictionary<CacheKey, LinkedListNode<(CacheKey CacheKey, ScramKeys Keys)>> _entries = [];
+    private readonly LinkedList<(CacheKey CacheKey, ScramKeys Keys)> _lru = new();
     private readonly int _capacity;
     private long _derivations;
 
@@ -39,7 +39,7 @@ public sealed class ScramKeyCache
     /// <summary><see cref="Get"/> would answer without a derivation.</summary>
     public bool Contains(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
-        var entry = Key(password, salt, iterations);
+        var entry = ComputeKey(password, salt, iterations);
         lock (_lock)
             return _entries.ContainsKey(entry);
     }
@@ -50,9 +50,9 @@ public sealed class ScramKeyCache
     /// </summary>
     public ScramKeys Get(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
-        var entry = Key(password, salt, iterations);
-        if (Find(entry) is { } known)
-            return known;
+        var entry = ComputeKey(password, salt, iterations);
+        if (Find(entry) is { } cached)
+            return cached;
         var keys = Derive(password, salt, iterations);
         Add(entry, keys);
         return keys;
@@ -62,14 +62,14 @@ public sealed class ScramKeyCache
     /// The keys for a password that a client has sent; null if it does not match the verifier. Only correct passwords
     /// are cached, so that guessing cannot empty the cache.
     /// </summary>
-    public ScramKeys? Check(ReadOnlySpan<byte> password, ScramVerifier verifier)
+    public ScramKeys? Verify(ReadOnlySpan<byte> password, ScramVerifier verifier)
     {
-        var entry = Key(password, verifier.Salt, verifier.Iterations);
-        var known = Find(entry);
-        var keys = known ?? Derive(password, verifier.Salt, verifier.Iterations);
+        var entry = ComputeKey(password, verifier.Salt, verifier.Iterations);
+        var cached = Find(entry);
+        var keys = cached ?? Derive(password, verifier.Salt, verifier.Iterations);
         if (!CryptographicOperations.FixedTimeEquals(keys.StoredKey, verifier.StoredKey))
             return null;
-        if (known is null)
+        if (cached is null)
             Add(entry, keys);
         return keys;
     }
@@ -80,19 +80,19 @@ public sealed class ScramKeyCache
         return ScramKeys.Derive(password, salt, iterations);
     }
 
-    private ScramKeys? Find(Entry entry)
+    private ScramKeys? Find(CacheKey entry)
     {
         lock (_lock)
         {
             if (!_entries.TryGetValue(entry, out var node))
                 return null;
-            _byUse.Remove(node);
-            _byUse.AddFirst(node);
+            _lru.Remove(node);
+            _lru.AddFirst(node);
             return node.Value.Keys;
         }
     }
 
-    private void Add(Entry entry, ScramKeys keys)
+    private void Add(CacheKey entry, ScramKeys keys)
     {
         lock (_lock)
         {
@@ -100,14 +100,14 @@ public sealed class ScramKeyCache
                 return;
             if (_entries.Count >= _capacity)
             {
-                _entries.Remove(_byUse.Last!.Value.Entry);
-                _byUse.RemoveLast();
+                _entries.Remove(_lru.Last!.Value.CacheKey);
+                _lru.RemoveLast();
             }
-            _entries.Add(entry, _byUse.AddFirst((entry, keys)));
+            _entries.Add(entry, _lru.AddFirst((entry, keys)));
         }
     }
 
-    private Entry Key(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
+    private CacheKey ComputeKey(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
         using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _hashKey);
         Span<byte> numbers = stackalloc byte[8];
@@ -124,5 +124,5 @@ public sealed class ScramKeyCache
         );
     }
 
-    private readonly record struct Entry(UInt128 Low, UInt128 High);
+    private readonly record struct CacheKey(UInt128 Low, UInt128 High);
 }

@@ -5,8 +5,8 @@ namespace Dcp.Wire.Authentication;
 /// <summary>The signatures over one exchange's messages.</summary>
 internal static class ScramProof
 {
-    public static byte[] AuthMessage(string clientFirstBare, string serverFirst, string clientFinalWithoutProof) =>
-        StrictBase64.Raw($"{clientFirstBare},{serverFirst},{clientFinalWithoutProof}");
+    public static byte[] BuildAuthMessage(string clientFirstBare, string serverFirst, string clientFinalWithoutProof) =>
+        StrictBase64.ToLatin1Bytes($"{clientFirstBare},{serverFirst},{clientFinalWithoutProof}");
 
     public static byte[] Sign(ReadOnlySpan<byte> key, byte[] authMessage) => HMACSHA256.HashData(key, authMessage);
 

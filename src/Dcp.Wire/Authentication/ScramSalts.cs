@@ -13,20 +13,20 @@ public sealed class ScramSalts
     private readonly byte[] _secret;
 
     /// <param name="secret">Random bytes, for example 32, kept as long as the salts should stay the same. Nodes with
-    /// the same secret give the same answers.</param>
+    /// the same secret give the same responses.</param>
     public ScramSalts(ReadOnlySpan<byte> secret) => _secret = secret.ToArray();
 
     /// <summary>Salts that are valid until the process ends.</summary>
-    public static ScramSalts Random() => new(RandomNumberGenerator.GetBytes(32));
+    public static ScramSalts CreateRandom() => new(RandomNumberGenerator.GetBytes(32));
 
-    public byte[] For(string user) =>
+    public byte[] GetSalt(string user) =>
         HMACSHA256.HashData(_secret, Encoding.UTF8.GetBytes(user))[..ScramVerifier.SaltLength];
 
     /// <summary>A verifier that matches no password.</summary>
-    internal ScramVerifier Mock(string user, int iterations) =>
+    internal ScramVerifier CreateMockVerifier(string user, int iterations) =>
         new(
             iterations,
-            For(user),
+            GetSalt(user),
             RandomNumberGenerator.GetBytes(ScramKeys.Length),
             RandomNumberGenerator.GetBytes(ScramKeys.Length)
         );

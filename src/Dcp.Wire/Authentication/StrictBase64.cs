@@ -21,5 +21,5 @@ internal static class StrictBase64
     public static string Encode(ReadOnlySpan<byte> bytes) => Convert.ToBase64String(bytes);
 
     /// <summary>The bytes of a message whose text was read as Latin-1, so that none of them changes.</summary>
-    public static byte[] Raw(string text) => Encoding.Latin1.GetBytes(text);
+    public static byte[] ToLatin1Bytes(string text) => Encoding.Latin1.GetBytes(text);
 }

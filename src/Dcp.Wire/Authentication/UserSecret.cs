@@ -11,7 +11,7 @@ public sealed class UserSecret
     private readonly byte[] _plain;
 
     /// <summary>Derived from the password once, with these salts.</summary>
-    private volatile Derived? _derived;
+    private volatile CachedVerifier? _cachedVerifier;
 
     private UserSecret(SecretKind kind, string? text = null, ScramVerifier? verifier = null)
     {
@@ -40,21 +40,22 @@ public sealed class UserSecret
     /// <summary>The verifier for <see cref="SecretKind.Scram"/>.</summary>
     public ScramVerifier? Verifier { get; }
 
-    /// <summary><see cref="VerifierFor"/> answers without deriving keys.</summary>
-    internal bool IsDerived(string user, FrontendLoginOptions options) =>
-        Find(user, options) is not null || options.Cache.Contains(_plain, options.Salts.For(user), options.Iterations);
+    /// <summary><see cref="GetVerifier"/> answers without deriving keys.</summary>
+    internal bool HasCachedVerifier(string user, FrontendLoginOptions options) =>
+        FindCachedVerifier(user, options) is not null
+        || options.Cache.Contains(_plain, options.Salts.GetSalt(user), options.Iterations);
 
     /// <summary>
     /// The verifier that compares a clear-text password in SCRAM. Derives keys unless they are cached.
     /// </summary>
-    internal ScramVerifier VerifierFor(string user, FrontendLoginOptions options)
+    internal ScramVerifier GetVerifier(string user, FrontendLoginOptions options)
     {
-        if (Find(user, options) is { } known)
-            return known;
-        var salt = options.Salts.For(user);
+        if (FindCachedVerifier(user, options) is { } cached)
+            return cached;
+        var salt = options.Salts.GetSalt(user);
         var keys = options.Cache.Get(_plain, salt, options.Iterations);
         var verifier = ScramVerifier.FromKeys(keys, salt, options.Iterations);
-        _derived = new Derived(user, options.Salts, verifier);
+        _cachedVerifier = new CachedVerifier(user, options.Salts, verifier);
         return verifier;
     }
 
@@ -76,13 +77,13 @@ public sealed class UserSecret
         return new(SecretKind.Plain, secret);
     }
 
-    private ScramVerifier? Find(string user, FrontendLoginOptions options) =>
-        _derived is { } derived
+    private ScramVerifier? FindCachedVerifier(string user, FrontendLoginOptions options) =>
+        _cachedVerifier is { } derived
         && derived.User == user
         && ReferenceEquals(derived.Salts, options.Salts)
         && derived.Verifier.Iterations == options.Iterations
             ? derived.Verifier
             : null;
 
-    private sealed record Derived(string User, ScramSalts Salts, ScramVerifier Verifier);
+    private sealed record CachedVerifier(string User, ScramSalts Salts, ScramVerifier Verifier);
 }

@@ -17,7 +17,7 @@ namespace Dcp.Wire;
 public sealed class MessageAssembler : IDisposable
 {
     /// <summary>PostgreSQL's limit of a startup packet, its length field included.</summary>
-    public const int LargestStartupLength = 10_000;
+    public const int MaxStartupLength = 10_000;
 
     private readonly int _maxBody;
     private readonly ArrayPool<byte> _pool;
@@ -73,7 +73,7 @@ public sealed class MessageAssembler : IDisposable
 
     /// <summary>
     /// Reads the next packet without type byte. Its body follows the length, beginning with the code. At most
-    /// <see cref="LargestStartupLength"/>.
+    /// <see cref="MaxStartupLength"/>.
     /// </summary>
     public AssembleResult NextStartup(ReadOnlySpan<byte> chunk, out int consumed, out ReadOnlySpan<byte> body)
     {
@@ -89,7 +89,7 @@ public sealed class MessageAssembler : IDisposable
             }
             if (_startupFilled < 4)
                 return AssembleResult.NeedMore;
-            if (_startupLength is < 8 or > LargestStartupLength)
+            if (_startupLength is < 8 or > MaxStartupLength)
                 return AssembleResult.BadLength;
             var begun = Begin(_startupLength - 4);
             if (begun != AssembleResult.NeedMore)

@@ -15,22 +15,22 @@ namespace Dcp.Wire;
 /// <see cref="BodyLength"/> is 0. Otherwise a message that is already complete waits for the next chunk.
 /// Code that forwards messages must not send an incomplete header. When it is complete, write all five bytes of
 /// <see cref="Header"/> and continue after the consumed bytes, or write something else: nothing of this message was
-/// sent yet. <see cref="TryWhole"/> handles a message that is complete in the chunk in one step.
+/// sent yet. <see cref="TryReadComplete"/> handles a message that is complete in the chunk in one step.
 /// <c>default</c> has a limit of 0 and refuses every message.
 /// </remarks>
 public struct MessageScanner
 {
     /// <summary>The largest value that PostgreSQL accepts in a length field (1 GiB - 1).</summary>
-    public const int LargestLength = 0x3FFF_FFFF;
+    public const int MaxMessageLength = 0x3FFF_FFFF;
 
     public const int HeaderSize = MessageHeader.Size;
 
     private readonly int _maxLength;
     private MessageHeader _header;
     private byte _filled;
-    private bool _bad;
+    private bool _hasBadLength;
     private int _bodyLength;
-    private int _bodyLeft;
+    private int _bodyRemaining;
 
     /// <param name="maxLength">Largest accepted value of the length field, which counts itself: the largest body is 4
     /// bytes shorter.</param>
@@ -45,7 +45,7 @@ public struct MessageScanner
     public readonly int BodyLength => _bodyLength;
 
     /// <summary>The number of body bytes of the current message that have not arrived.</summary>
-    public readonly int BodyLeft => _bodyLeft;
+    public readonly int BodyRemaining => _bodyRemaining;
 
     /// <summary>The number of header bytes read so far, 0 to 5; 1 to 4 only while a header is incomplete.</summary>
     public readonly int HeaderFilled => _filled;
@@ -57,7 +57,7 @@ public struct MessageScanner
     public readonly ReadOnlySpan<byte> Header => _header;
 
     /// <summary>The next byte begins a message: neither header bytes nor body bytes are missing.</summary>
-    public readonly bool AtBoundary => _filled == 0 && !_bad;
+    public readonly bool AtBoundary => _filled == 0 && !_hasBadLength;
 
     /// <summary>Moves to the next event of the stream.</summary>
     /// <param name="chunk">The unread rest of the received data.</param>
@@ -68,11 +68,11 @@ public struct MessageScanner
     {
         if (_filled == MessageHeader.Size)
             return NextBody(chunk, out consumed);
-        if (_filled == 0 && chunk.Length >= MessageHeader.Size && !_bad)
+        if (_filled == 0 && chunk.Length >= MessageHeader.Size && !_hasBadLength)
         {
             chunk[..MessageHeader.Size].CopyTo(_header);
             consumed = MessageHeader.Size;
-            return TakeHeader();
+            return ParseHeader();
         }
         return NextSplitHeader(chunk, out consumed);
     }
@@ -82,10 +82,10 @@ public struct MessageScanner
     /// bytes with the header. <see cref="Type"/> and <see cref="BodyLength"/> describe it. Otherwise, also for an
     /// invalid length, returns false and changes nothing. Then call <see cref="Next"/>.
     /// </summary>
-    public bool TryWhole(ReadOnlySpan<byte> chunk, out int total)
+    public bool TryReadComplete(ReadOnlySpan<byte> chunk, out int total)
     {
         total = 0;
-        if (_filled != 0 || _bad || chunk.Length < MessageHeader.Size)
+        if (_filled != 0 || _hasBadLength || chunk.Length < MessageHeader.Size)
             return false;
         var length = BinaryPrimitives.ReadInt32BigEndian(chunk[1..]);
         if (length < 4 || length > _maxLength || length > chunk.Length - 1)
@@ -98,14 +98,14 @@ public struct MessageScanner
 
     private ScanResult NextBody(ReadOnlySpan<byte> chunk, out int consumed)
     {
-        if (_bodyLeft > chunk.Length)
+        if (_bodyRemaining > chunk.Length)
         {
             consumed = chunk.Length;
-            _bodyLeft -= consumed;
+            _bodyRemaining -= consumed;
             return ScanResult.NeedBody;
         }
-        consumed = _bodyLeft;
-        _bodyLeft = 0;
+        consumed = _bodyRemaining;
+        _bodyRemaining = 0;
         _filled = 0;
         return ScanResult.Complete;
     }
@@ -113,7 +113,7 @@ public struct MessageScanner
     private ScanResult NextSplitHeader(ReadOnlySpan<byte> chunk, out int consumed)
     {
         consumed = 0;
-        if (_bad)
+        if (_hasBadLength)
             return ScanResult.BadLength;
         consumed = Math.Min(MessageHeader.Size - _filled, chunk.Length);
         chunk[..consumed].CopyTo(((Span<byte>)_header)[_filled..]);
@@ -122,20 +122,20 @@ public struct MessageScanner
             _filled += (byte)consumed;
             return ScanResult.NeedHeader;
         }
-        return TakeHeader();
+        return ParseHeader();
     }
 
-    private ScanResult TakeHeader()
+    private ScanResult ParseHeader()
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(((ReadOnlySpan<byte>)_header)[1..]);
         if (length < 4 || length > _maxLength)
         {
-            _bad = true;
+            _hasBadLength = true;
             _filled = 0;
             return ScanResult.BadLength;
         }
         _filled = MessageHeader.Size;
-        _bodyLength = _bodyLeft = length - 4;
+        _bodyLength = _bodyRemaining = length - 4;
         return ScanResult.Header;
     }
 }

@@ -77,14 +77,14 @@ public sealed class ErrorFields
         fields = null;
         List<ErrorField> list = [];
         WireReader reader = new(body);
-        while (reader.TryByte(out var code))
+        while (reader.TryReadByte(out var code))
         {
             if (code == 0)
             {
                 fields = reader.AtEnd ? new([.. list]) : null;
                 break;
             }
-            if (!reader.TryText(out var value))
+            if (!reader.TryReadCString(out var value))
                 break;
             list.Add(new((ErrorFieldCode)code, value.ToArray()));
         }
@@ -102,10 +102,10 @@ public sealed class ErrorFields
         MessageWriter writer = new(output, type, size);
         foreach (var field in _fields)
         {
-            writer.Byte((byte)field.Code);
-            writer.Text(field.Value.Span);
+            writer.WriteByte((byte)field.Code);
+            writer.WriteCString(field.Value.Span);
         }
-        writer.Byte(0);
+        writer.WriteByte(0);
         writer.End();
     }
 }

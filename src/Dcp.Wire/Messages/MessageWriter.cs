@@ -13,7 +13,7 @@ internal ref struct MessageWriter
 {
     private readonly IBufferWriter<byte> _output;
     private readonly Span<byte> _span;
-    private int _at;
+    private int _position;
 
     /// <summary>Begins a message with type byte.</summary>
     public MessageWriter(IBufferWriter<byte> output, byte type, int bodyLength)
@@ -22,8 +22,8 @@ internal ref struct MessageWriter
         _output = output;
         _span = output.GetSpan(total)[..total];
         _span[0] = type;
-        _at = 1;
-        Int32(bodyLength + 4);
+        _position = 1;
+        WriteInt32(bodyLength + 4);
     }
 
     /// <summary>Begins a packet without type byte.</summary>
@@ -32,7 +32,7 @@ internal ref struct MessageWriter
         var total = checked(bodyLength + 4);
         _output = output;
         _span = output.GetSpan(total)[..total];
-        Int32(total);
+        WriteInt32(total);
     }
 
     public MessageWriter(IBufferWriter<byte> output, BackendCode type, int bodyLength)
@@ -42,57 +42,57 @@ internal ref struct MessageWriter
         : this(output, (byte)type, bodyLength) { }
 
     /// <summary>The number of bytes of a string with its terminator.</summary>
-    public static int Size(string text) => checked(Encoding.UTF8.GetByteCount(text) + 1);
+    public static int GetSize(string text) => checked(Encoding.UTF8.GetByteCount(text) + 1);
 
-    public void Byte(byte value) => _span[_at++] = value;
+    public void WriteByte(byte value) => _span[_position++] = value;
 
-    public void Int16(int value)
+    public void WriteInt16(int value)
     {
         if (value is < short.MinValue or > ushort.MaxValue)
             throw new ArgumentOutOfRangeException(nameof(value), value, "Does not fit 16 bits.");
-        BinaryPrimitives.WriteInt16BigEndian(_span[_at..], unchecked((short)value));
-        _at += 2;
+        BinaryPrimitives.WriteInt16BigEndian(_span[_position..], unchecked((short)value));
+        _position += 2;
     }
 
-    public void Int32(int value)
+    public void WriteInt32(int value)
     {
-        BinaryPrimitives.WriteInt32BigEndian(_span[_at..], value);
-        _at += 4;
+        BinaryPrimitives.WriteInt32BigEndian(_span[_position..], value);
+        _position += 4;
     }
 
-    public void Bytes(ReadOnlySpan<byte> value)
+    public void WriteBytes(ReadOnlySpan<byte> value)
     {
-        value.CopyTo(_span[_at..]);
-        _at += value.Length;
+        value.CopyTo(_span[_position..]);
+        _position += value.Length;
     }
 
-    public void Utf8(string text) => _at += Encoding.UTF8.GetBytes(text, _span[_at..]);
+    public void WriteUtf8(string text) => _position += Encoding.UTF8.GetBytes(text, _span[_position..]);
 
-    public void Text(string text)
+    public void WriteCString(string text)
     {
-        var start = _at;
-        Utf8(text);
+        var start = _position;
+        WriteUtf8(text);
         Terminate(start);
     }
 
-    public void Text(ReadOnlySpan<byte> text)
+    public void WriteCString(ReadOnlySpan<byte> text)
     {
-        var start = _at;
-        Bytes(text);
+        var start = _position;
+        WriteBytes(text);
         Terminate(start);
     }
 
     public void End()
     {
-        Debug.Assert(_at == _span.Length, "The size given does not fit what was written.");
-        _output.Advance(_at);
+        Debug.Assert(_position == _span.Length, "The size given does not fit what was written.");
+        _output.Advance(_position);
     }
 
     private void Terminate(int start)
     {
         // A zero byte would end the string early, and the rest of it would become separate fields.
-        if (_span[start.._at].Contains((byte)0))
+        if (_span[start.._position].Contains((byte)0))
             throw new ArgumentException("A string of the protocol cannot hold a zero byte.");
-        Byte(0);
+        WriteByte(0);
     }
 }

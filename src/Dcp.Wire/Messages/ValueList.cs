@@ -3,7 +3,7 @@ namespace Dcp.Wire;
 /// <summary>Writes values after their length, with -1 for NULL, as in DataRow, Bind and FunctionCall.</summary>
 internal static class ValueList
 {
-    public static int Size(ReadOnlySpan<byte[]?> values)
+    public static int GetSize(ReadOnlySpan<byte[]?> values)
     {
         var size = 0;
         foreach (var value in values)
@@ -15,9 +15,9 @@ internal static class ValueList
     {
         foreach (var value in values)
         {
-            writer.Int32(value?.Length ?? -1);
+            writer.WriteInt32(value?.Length ?? -1);
             if (value is not null)
-                writer.Bytes(value);
+                writer.WriteBytes(value);
         }
     }
 }

@@ -13,7 +13,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
 
     public readonly ReadOnlySpan<byte> Rest => _rest;
 
-    public bool TryByte(out byte value)
+    public bool TryReadByte(out byte value)
     {
         if (_rest.IsEmpty)
         {
@@ -25,7 +25,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
         return true;
     }
 
-    public bool TryInt16(out short value)
+    public bool TryReadInt16(out short value)
     {
         if (!BinaryPrimitives.TryReadInt16BigEndian(_rest, out value))
             return false;
@@ -34,14 +34,14 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
     }
 
     /// <summary>Reads a count, unsigned as in PostgreSQL, so that 65,535 parameters are possible.</summary>
-    public bool TryCount(out int value)
+    public bool TryReadCount(out int value)
     {
-        var read = TryInt16(out var raw);
+        var read = TryReadInt16(out var raw);
         value = (ushort)raw;
         return read;
     }
 
-    public bool TryInt32(out int value)
+    public bool TryReadInt32(out int value)
     {
         if (!BinaryPrimitives.TryReadInt32BigEndian(_rest, out value))
             return false;
@@ -49,7 +49,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
         return true;
     }
 
-    public bool TryBytes(int length, out ReadOnlySpan<byte> value)
+    public bool TryReadBytes(int length, out ReadOnlySpan<byte> value)
     {
         if (length < 0 || length > _rest.Length)
         {
@@ -62,7 +62,7 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
     }
 
     /// <summary>Reads a string, without its terminator.</summary>
-    public bool TryText(out ReadOnlySpan<byte> value)
+    public bool TryReadCString(out ReadOnlySpan<byte> value)
     {
         var length = _rest.IndexOf((byte)0);
         if (length < 0)
@@ -76,42 +76,42 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
     }
 
     /// <summary>Reads a list of 16-bit format codes.</summary>
-    public bool TryFormats(out FormatList formats)
+    public bool TryReadFormats(out FormatList formats)
     {
         formats = default;
-        if (!TryCount(out var count) || !TryBytes(count * 2, out var raw))
+        if (!TryReadCount(out var count) || !TryReadBytes(count * 2, out var raw))
             return false;
         formats = new(raw);
         return true;
     }
 
     /// <summary>Reads a list of values with their lengths.</summary>
-    public bool TryValues(out WireValues values)
+    public bool TryReadValues(out WireValues values)
     {
         values = default;
-        if (!TryCount(out var count))
+        if (!TryReadCount(out var count))
             return false;
         var start = _rest;
         for (var i = 0; i < count; i++)
         {
-            if (!TryValue(out _))
+            if (!TryReadValue(out _))
                 return false;
         }
         values = new(start[..^_rest.Length], count);
         return true;
     }
 
-    public bool TryValue(out WireValue value)
+    public bool TryReadValue(out WireValue value)
     {
         value = default;
-        if (!TryInt32(out var length))
+        if (!TryReadInt32(out var length))
             return false;
         if (length == -1)
         {
             value = WireValue.Null;
             return true;
         }
-        if (!TryBytes(length, out var bytes))
+        if (!TryReadBytes(length, out var bytes))
             return false;
         value = new(bytes);
         return true;

@@ -30,6 +30,6 @@ public readonly ref struct WireValues
 
         public readonly WireValue Current => _current;
 
-        public bool MoveNext() => !_reader.AtEnd && _reader.TryValue(out _current);
+        public bool MoveNext() => !_reader.AtEnd && _reader.TryReadValue(out _current);
     }
 }

@@ -9,12 +9,12 @@ namespace Dcp.SystemTests.Admin;
 public sealed class AdminCommandTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Tables_csv_and_json_say_the_same()
+    public async Task Tables_csv_and_json_are_the_same()
     {
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 3))
         );
-        var uri = Uri(pooler, Users.Admin);
+        var uri = GetUri(pooler, Users.Admin);
         var table = (await DcpProcess.RunAsync(["admin", uri, "SHOW POOLS"])).EnsureSuccess().Lines;
         var csv = (await DcpProcess.RunAsync(["admin", uri, "--csv", "SHOW", "POOLS"]))
             .EnsureSuccess()
@@ -31,24 +31,24 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_refused_command_exits_with_code_1_and_an_unreachable_console_with_3()
+    public async Task A_rejected_command_exits_with_code_1_and_an_unreachable_console_with_3()
     {
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
         );
-        var uri = Uri(pooler, Users.Admin);
-        (int, string) refused = Of(await DcpProcess.RunAsync(["admin", uri, "PAUSED", "my db"]));
-        (int, string) wrongPassword = Of(
+        var uri = GetUri(pooler, Users.Admin);
+        (int, string) rejected = GetExitCodeAndError(await DcpProcess.RunAsync(["admin", uri, "PAUSED", "my db"]));
+        (int, string) wrongPassword = GetExitCodeAndError(
             await DcpProcess.RunAsync([
                 "admin",
                 uri.Replace(Users.Password, "wrong", StringComparison.Ordinal),
                 "SHOW VERSION",
             ])
         );
-        (int, string) nobody = Of(
-            await DcpProcess.RunAsync(["admin", $"host=127.0.0.1 port={Ports.Free()} user=x", "SHOW VERSION"])
+        (int, string) unreachable = GetExitCodeAndError(
+            await DcpProcess.RunAsync(["admin", $"host=127.0.0.1 port={Ports.Reserve()} user=x", "SHOW VERSION"])
         );
-        var noTls = Of(
+        var noTls = GetExitCodeAndError(
             await DcpProcess.RunAsync([
                 "admin",
                 $"{uri}&sslmode=require".Replace("sslmode=disable&", "", StringComparison.Ordinal),
@@ -56,7 +56,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
             ])
         );
 
-        Assert.Equal((1, "dcp: invalid command 'PAUSED \"my db\"', use SHOW HELP;\n"), refused);
+        Assert.Equal((1, "dcp: invalid command 'PAUSED \"my db\"', use SHOW HELP;\n"), rejected);
         Assert.Equal(
             (
                 3,
@@ -64,8 +64,8 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
             ),
             wrongPassword
         );
-        Assert.Equal(3, nobody.Item1);
-        Assert.Contains("Connection refused", nobody.Item2, StringComparison.Ordinal);
+        Assert.Equal(3, unreachable.Item1);
+        Assert.Contains("Connection refused", unreachable.Item2, StringComparison.Ordinal);
         Assert.Equal(3, noTls.Code);
         Assert.Contains(
             "the server does not support TLS, but sslmode=require requires it",
@@ -80,7 +80,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
     [InlineData("postgresql://admin@127.0.0.1")]
     [InlineData("host=127.0.0.1 nonsense=1", "SHOW VERSION")]
     [InlineData("--csv", "--json", "host=127.0.0.1", "SHOW VERSION")]
-    public async Task A_wrong_command_line_is_code_2_and_says_why(params string[] arguments)
+    public async Task A_wrong_command_line_is_code_2_and_reports_why(params string[] arguments)
     {
         var result = await DcpProcess.RunAsync(["admin", .. arguments]);
 
@@ -97,7 +97,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
         string[] command = ["admin", "--config", Path.Combine(pooler.Directory, "pooler.ini"), "SHOW", "VERSION"];
         var binary = await DcpBinary.PathAsync();
         var copy = Path.Combine(pooler.Directory, Path.GetFileName(binary));
-        var own = UnixAccount.ForDatabase() is { } account
+        var ownUser = UnixAccount.ForDatabase() is { } account
             ? await Tool.RunAsync(
                 "setpriv",
                 [
@@ -112,18 +112,18 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
 
         Assert.Matches(
             $@"^version\n-+\nPgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n$",
-            own.EnsureSuccess().Output
+            ownUser.EnsureSuccess().Output
         );
     }
 
     [Fact]
-    public async Task An_interrupted_pause_is_taken_back()
+    public async Task An_interrupted_pause_is_undone()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync(database);
         await connection.ExecuteAsync("begin");
-        var admin = $"'{await DcpBinary.PathAsync()}' admin '{Uri(pooler, Users.Admin)}'";
+        var admin = $"'{await DcpBinary.PathAsync()}' admin '{GetUri(pooler, Users.Admin)}'";
 
         // Twice, as by timeout, which signals its child and then the process group. What comes later than an echo is
         // another interruption.
@@ -152,7 +152,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
             }
 
             Assert.Equal(130, pause.ExitCode);
-            var state = await DcpProcess.RunAsync(["admin", Uri(pooler, Users.Admin), "--csv", "SHOW STATE"]);
+            var state = await DcpProcess.RunAsync(["admin", GetUri(pooler, Users.Admin), "--csv", "SHOW STATE"]);
             Assert.Contains("active,yes", state.EnsureSuccess().Output, StringComparison.Ordinal);
             break;
         }
@@ -161,27 +161,27 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task The_end_of_the_process_is_the_answer_to_shutdown()
+    public async Task Shutdown_succeeds_when_the_process_exits()
     {
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
-        (await DcpProcess.RunAsync(["admin", Uri(pooler, Users.Admin), "SHUTDOWN"])).EnsureSuccess();
+        (await DcpProcess.RunAsync(["admin", GetUri(pooler, Users.Admin), "SHUTDOWN"])).EnsureSuccess();
 
         Assert.Equal(0, await pooler.WaitForExitAsync());
     }
 
     [Fact]
-    public async Task The_peer_s_console_answers_too()
+    public async Task Admin_works_with_PgBouncer_s_console()
     {
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
         );
-        var version = await DcpProcess.RunAsync(["admin", Uri(pooler, Users.Admin), "SHOW VERSION"]);
+        var version = await DcpProcess.RunAsync(["admin", GetUri(pooler, Users.Admin), "SHOW VERSION"]);
 
         Assert.Contains("PgBouncer", version.EnsureSuccess().Output, StringComparison.Ordinal);
     }
 
-    private static string Uri(PoolerProcess pooler, string user) =>
+    private static string GetUri(PoolerProcess pooler, string user) =>
         $"postgresql://{user}:{Users.Password}@127.0.0.1:{pooler.Port}/?sslmode=disable&connect_timeout=60";
 
-    private static (int Code, string Text) Of(ToolResult result) => (result.ExitCode, result.Error);
+    private static (int Code, string Text) GetExitCodeAndError(ToolResult result) => (result.ExitCode, result.Error);
 }

@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Admin;
 public sealed class ConsoleTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Psql_reads_pools_and_statistics_that_are_right_to_the_unit()
+    public async Task Psql_reads_exact_pool_counts_and_stats()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -20,11 +20,11 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         {
             for (var i = 0; i < 5; i++)
             {
-                await pooler.UntilIdleAsync(database);
+                await pooler.WaitUntilIdleAsync(database);
                 Assert.Equal("1", await connection.ScalarAsync("select 1"));
             }
 
-            await pooler.UntilAsync("SHOW POOLS", pools =>
+            await pooler.WaitForConsoleAsync("SHOW POOLS", pools =>
                 pools.Split('\n').Contains($"{database}|{Users.Trust}|1|0|0|0|0|0|0|1|0|0|0|0|0|transaction||3")
             );
             var stats = (await pooler.ConsoleAsync("SHOW STATS_TOTALS"))
@@ -43,8 +43,8 @@ public sealed class ConsoleTests(PostgresFixture postgres)
             );
         }
 
-        var refused = await Tool.PsqlAsync(pooler.Conninfo("pgbouncer"), "RELOAD", password: Users.Password);
-        Assert.Contains("ERROR:  admin access needed", refused.Error, StringComparison.Ordinal);
+        var rejected = await Tool.PsqlAsync(pooler.Conninfo("pgbouncer"), "RELOAD", password: Users.Password);
+        Assert.Contains("ERROR:  admin access needed", rejected.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -68,15 +68,15 @@ public sealed class ConsoleTests(PostgresFixture postgres)
             "SHOW HELP",
             conninfo,
         ];
-        var own = UnixAccount.ForDatabase() is { } account
+        var ownUser = UnixAccount.ForDatabase() is { } account
             ? await Tool.RunAsync(
                 "setpriv",
                 [$"--reuid={account.Uid}", $"--regid={account.Gid}", "--clear-groups", .. psql]
             )
             : await Tool.RunAsync(psql[0], psql[1..]);
 
-        Assert.Matches($@"^PgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n", own.EnsureSuccess().Output);
-        Assert.Contains("NOTICE:  Console usage", own.Error, StringComparison.Ordinal);
+        Assert.Matches($@"^PgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n", ownUser.EnsureSuccess().Output);
+        Assert.Contains("NOTICE:  Console usage", ownUser.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Reload_takes_a_good_file_and_says_that_a_bad_one_is_bad()
+    public async Task Reload_applies_a_valid_file_and_reports_an_invalid_one()
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -137,7 +137,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task The_console_refuses_the_extended_protocol()
+    public async Task The_console_rejects_the_extended_protocol()
     {
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync("pgbouncer", Users.Admin);

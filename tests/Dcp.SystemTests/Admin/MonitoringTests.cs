@@ -3,21 +3,21 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Admin;
 
 /// <summary>
-/// The console read from within a database, as pgbouncer_fdw does it: each answer has to have the columns that the
+/// The console read from within a database, as pgbouncer_fdw does it: each response has to have the columns that the
 /// newest release of PgBouncer has, in number and type.
 /// </summary>
 public sealed class MonitoringTests(PostgresFixture postgres)
 {
-    private const string Socket =
+    private const string SocketColumns =
         "type text, usr text, db text, replication text, state text, addr text, port int, local_addr text, "
         + "local_port int, connect_time timestamptz, request_time timestamptz, wait int, wait_us int, close_needed int, "
         + "ptr text, link text, remote_pid int, tls text, application_name text, prepared_statements int, id int";
 
     private static readonly (string Show, string Columns)[] s_shows =
     [
-        ("clients", Socket),
-        ("servers", Socket),
-        ("sockets", Socket + Repeat("bigint", 7)),
+        ("clients", SocketColumns),
+        ("servers", SocketColumns),
+        ("sockets", SocketColumns + Repeat("bigint", 7)),
         ("pools", $"db text, usr text{Repeat("int", 13)}, pool_mode text, load_balance_hosts text"),
         ("stats", $"db text{Repeat("bigint", 24)}"),
         ("stats_totals", $"db text{Repeat("bigint", 12)}"),
@@ -44,17 +44,17 @@ public sealed class MonitoringTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(config);
         await using (var client = await pooler.ConnectAsync())
             await client.ScalarAsync("select 1");
-        await using var inside = await postgres.ConnectAsync(await postgres.CreateDatabaseAsync(), Users.Admin);
+        await using var connection = await postgres.ConnectAsync(await postgres.CreateDatabaseAsync(), Users.Admin);
         Assert.SkipUnless(
-            await inside.ScalarAsync("select count(*) from pg_available_extensions where name = 'dblink'") == "1",
+            await connection.ScalarAsync("select count(*) from pg_available_extensions where name = 'dblink'") == "1",
             "this PostgreSQL comes without dblink"
         );
-        await inside.ExecuteAsync("create extension dblink");
+        await connection.ExecuteAsync("create extension dblink");
         var console = $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin}";
 
         foreach (var (show, columns) in s_shows)
         {
-            var rows = await inside.ScalarAsync(
+            var rows = await connection.ScalarAsync(
                 $"select count(*) from dblink('{console}', 'show {show}') as t({columns})"
             );
             Assert.True(rows != "0" || show == "dns_zones", show);
@@ -62,7 +62,7 @@ public sealed class MonitoringTests(PostgresFixture postgres)
 
         Assert.Contains(
             "127.0.0.1:0",
-            await inside.ScalarAsync(
+            await connection.ScalarAsync(
                 $"select addrs from dblink('{console}', 'show dns_hosts') as t(hostname text, ttl bigint, addrs text)"
             ),
             StringComparison.Ordinal
@@ -76,7 +76,9 @@ public sealed class MonitoringTests(PostgresFixture postgres)
         );
         Assert.Matches(
             @"^1\.\d+\.\d+$",
-            await inside.ScalarAsync($"select {version} from dblink('{console}', 'show version') as t(version text)")
+            await connection.ScalarAsync(
+                $"select {version} from dblink('{console}', 'show version') as t(version text)"
+            )
         );
     }
 

@@ -15,62 +15,74 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task It_lets_in_whom_libpq_lets_in()
+    public async Task Admin_accepts_the_same_password_files_as_libpq()
     {
         var config = PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"));
         config.Userlist[Users.Admin] = Secret;
         await using var pooler = await DcpProcess.StartAsync(config);
-        var own = $"{pooler.Port}:pgbouncer:{Users.Admin}";
+        var entry = $"{pooler.Port}:pgbouncer:{Users.Admin}";
         (string Text, bool LetsIn)[] files =
         [
-            ($"127.0.0.1:{own}:{Escaped}\n", true),
-            ($"127.0.0.1:{own}:{Escaped}\r\n", true),
+            ($"127.0.0.1:{entry}:{Escaped}\n", true),
+            ($"127.0.0.1:{entry}:{Escaped}\r\n", true),
             ($"# a comment\n\n*:*:*:*:{Escaped}", true),
-            ($"127.0.0.1:{own}:{Secret}\n", false),
-            ($"*:*:*:*:wrong\n127.0.0.1:{own}:{Escaped}\n", false),
-            ($"localhost:{own}:{Escaped}\n", false),
+            ($"127.0.0.1:{entry}:{Secret}\n", false),
+            ($"*:*:*:*:wrong\n127.0.0.1:{entry}:{Escaped}\n", false),
+            ($"localhost:{entry}:{Escaped}\n", false),
             ($"*:*:app:*:wrong\n*:*:pgbouncer:*:{Escaped}\n", true),
-            ($@"\127.0.0.1:{own}:{Escaped}" + "\n", true),
-            ($" 127.0.0.1:{own}:{Escaped}\n", false),
+            ($@"\127.0.0.1:{entry}:{Escaped}" + "\n", true),
+            ($" 127.0.0.1:{entry}:{Escaped}\n", false),
             ("127.0.0.1\n", false),
         ];
         var path = Path.Combine(_directory, "pgpass");
-        foreach (var (text, letsIn) in files)
+        foreach (var (text, isAccepted) in files)
         {
             await File.WriteAllTextAsync(path, text, TestContext.Current.CancellationToken);
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            var psql = await AskAsync(
+            var psql = await RunWithFileAsync(
                 "psql",
                 ["--no-psqlrc", "--no-password", Conninfo(pooler), "-c", "SHOW VERSION"],
                 path
             );
-            var admin = await AskAsync(await DcpBinary.PathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], path);
+            var admin = await RunWithFileAsync(
+                await DcpBinary.PathAsync(),
+                ["admin", Conninfo(pooler), "SHOW VERSION"],
+                path
+            );
 
-            Assert.True((psql.ExitCode == 0) == letsIn, $"libpq, {text}: {psql.Error}");
-            Assert.True((admin.ExitCode == 0) == letsIn, $"dcp, {text}: {admin.Error}");
+            Assert.True((psql.ExitCode == 0) == isAccepted, $"libpq, {text}: {psql.Error}");
+            Assert.True((admin.ExitCode == 0) == isAccepted, $"dcp, {text}: {admin.Error}");
         }
 
         // The file is only readable by its owner. A file named in the connection string is used before that of the
         // environment, and error messages name the file.
         await File.WriteAllTextAsync(path, $"*:*:*:*:{Escaped}", TestContext.Current.CancellationToken);
-        var named = await AskAsync(
+        var fromNamedFile = await RunWithFileAsync(
             await DcpBinary.PathAsync(),
             ["top", "--once", "--interval", "0.1", $"{Conninfo(pooler)} passfile={path}"],
             "/nowhere"
         );
-        named.EnsureSuccess();
+        fromNamedFile.EnsureSuccess();
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
-        var open = await AskAsync(await DcpBinary.PathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], path);
-        Assert.Equal(3, open.ExitCode);
+        var fromReadableFile = await RunWithFileAsync(
+            await DcpBinary.PathAsync(),
+            ["admin", Conninfo(pooler), "SHOW VERSION"],
+            path
+        );
+        Assert.Equal(3, fromReadableFile.ExitCode);
         Assert.StartsWith(
             $"dcp: password file \"{path}\" has group or world access; permissions should be u=rw (0600) or less\n",
-            open.Error,
+            fromReadableFile.Error,
             StringComparison.Ordinal
         );
 
         await File.WriteAllTextAsync(path, "*:*:*:*:wrong", TestContext.Current.CancellationToken);
         File.SetUnixFileMode(path, UnixFileMode.UserRead);
-        var wrong = await AskAsync(await DcpBinary.PathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], path);
+        var wrong = await RunWithFileAsync(
+            await DcpBinary.PathAsync(),
+            ["admin", Conninfo(pooler), "SHOW VERSION"],
+            path
+        );
         Assert.EndsWith(
             $"SASL authentication failed (the password is from \"{path}\")\n",
             wrong.Error,
@@ -81,7 +93,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
     private static string Conninfo(PoolerProcess pooler) =>
         $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin} sslmode=disable";
 
-    private static Task<ToolResult> AskAsync(string program, string[] arguments, string file) =>
+    private static Task<ToolResult> RunWithFileAsync(string program, string[] arguments, string file) =>
         Tool.RunAsync(
             program,
             arguments,

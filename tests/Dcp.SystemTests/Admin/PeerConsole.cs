@@ -21,7 +21,7 @@ internal sealed class PeerConsole : IDisposable
     {
         PeerConsole console = new();
         await console._socket.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
-        await console.AskAsync(output =>
+        await console.QueryAsync(output =>
             FrontendMessages.WriteStartupMessage(
                 output,
                 StartupCode.Protocol30,
@@ -31,9 +31,9 @@ internal sealed class PeerConsole : IDisposable
         return console;
     }
 
-    /// <summary>Columns (<c>name:oid</c>), tags and errors of the answer, in order; rows are left out.</summary>
-    internal Task<List<string>> AskAsync(string command) =>
-        AskAsync(output => FrontendMessages.WriteQuery(output, command));
+    /// <summary>Columns (<c>name:oid</c>), tags and errors of the response, in order; rows are left out.</summary>
+    internal Task<List<string>> QueryAsync(string command) =>
+        QueryAsync(output => FrontendMessages.WriteQuery(output, command));
 
     public void Dispose()
     {
@@ -41,31 +41,31 @@ internal sealed class PeerConsole : IDisposable
         _assembler.Dispose();
     }
 
-    private async Task<List<string>> AskAsync(Action<IBufferWriter<byte>> write)
+    private async Task<List<string>> QueryAsync(Action<IBufferWriter<byte>> write)
     {
         ArrayBufferWriter<byte> output = new();
         write(output);
         await _socket.SendAsync(output.WrittenMemory, TestContext.Current.CancellationToken);
-        List<string> heard = [];
+        List<string> received = [];
         while (true)
         {
-            while (Next(heard) is { } over)
+            while (ReadNextMessage(received) is { } isComplete)
             {
-                if (over)
-                    return heard;
+                if (isComplete)
+                    return received;
             }
 
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
             limit.CancelAfter(TimeSpan.FromSeconds(30));
             var count = await _socket.ReceiveAsync(_buffer, limit.Token);
             if (count == 0)
-                return [.. heard, "the end"];
+                return [.. received, "the end"];
             _input = _buffer.AsMemory(0, count);
         }
     }
 
     /// <summary>True: that was the last message; null: there is none.</summary>
-    private bool? Next(List<string> heard)
+    private bool? ReadNextMessage(List<string> received)
     {
         var result = _assembler.Next(_input.Span, out var consumed, out var type, out var body);
         string? line = null;
@@ -73,11 +73,11 @@ internal sealed class PeerConsole : IDisposable
         {
             line = (BackendCode)type switch
             {
-                BackendCode.RowDescription => Columns(body),
+                BackendCode.RowDescription => FormatColumns(body),
                 BackendCode.CommandComplete => CommandCompleteMessage.TryParse(body, out var tag)
                     ? System.Text.Encoding.UTF8.GetString(tag.Tag)
                     : null,
-                BackendCode.ErrorResponse or BackendCode.NoticeResponse => Error(body),
+                BackendCode.ErrorResponse or BackendCode.NoticeResponse => FormatError(body),
                 BackendCode.EmptyQueryResponse => "empty",
                 _ => null,
             };
@@ -88,12 +88,12 @@ internal sealed class PeerConsole : IDisposable
             return null;
         Assert.Equal(AssembleResult.Message, result);
         if (line is not null)
-            heard.Add(line);
+            received.Add(line);
         _assembler.Reset();
         return (BackendCode)type == BackendCode.ReadyForQuery;
     }
 
-    private static string Columns(ReadOnlySpan<byte> body)
+    private static string FormatColumns(ReadOnlySpan<byte> body)
     {
         Assert.True(RowDescriptionMessage.TryParse(body, out var message));
         List<string> columns = [];
@@ -102,7 +102,7 @@ internal sealed class PeerConsole : IDisposable
         return string.Join(' ', columns);
     }
 
-    private static string? Error(ReadOnlySpan<byte> body) =>
+    private static string? FormatError(ReadOnlySpan<byte> body) =>
         ErrorFields.TryParse(body, out var error) && error!.Severity != "NOTICE"
             ? $"{error.Severity} {error.SqlState} {error.Message}"
             : null;

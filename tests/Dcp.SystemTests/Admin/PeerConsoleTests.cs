@@ -30,7 +30,7 @@ public sealed class PeerConsoleTests(PostgresFixture postgres)
         "FDS",
     ];
 
-    private static readonly string[] s_mistakes =
+    private static readonly string[] s_invalidCommands =
     [
         "SHOW NONSENSE",
         "NONSENSE",
@@ -62,54 +62,57 @@ public sealed class PeerConsoleTests(PostgresFixture postgres)
     ];
 
     [Fact]
-    public async Task Every_column_of_the_older_one_is_there_in_its_order_with_its_type()
+    public async Task Every_PgBouncer_column_exists_with_the_same_order_and_type()
     {
         await using var dcp = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var peer = await PgBouncerProcess.StartAsync(PoolerConfig.For(postgres.Server));
-        using var ours = await PeerConsole.OpenAsync(dcp);
-        using var theirs = await PeerConsole.OpenAsync(peer);
+        using var dcpConsole = await PeerConsole.OpenAsync(dcp);
+        using var peerConsole = await PeerConsole.OpenAsync(peer);
         List<string> differences = [];
         foreach (var show in s_shows)
         {
-            var (here, there) = (await ours.AskAsync($"SHOW {show}"), await theirs.AskAsync($"SHOW {show}"));
-            if (here[^1] != there[^1])
-                differences.Add($"{show}: {here[^1]} instead of {there[^1]}");
-            if (there.Count == 1)
+            var (dcpResponse, peerResponse) = (
+                await dcpConsole.QueryAsync($"SHOW {show}"),
+                await peerConsole.QueryAsync($"SHOW {show}")
+            );
+            if (dcpResponse[^1] != peerResponse[^1])
+                differences.Add($"{show}: {dcpResponse[^1]} instead of {peerResponse[^1]}");
+            if (peerResponse.Count == 1)
                 continue;
 
             // Columns that have been renamed since then are compared by their new names.
-            Queue<string> wanted = new(
-                there[0].Replace("reserve_pool:", "reserve_pool_size:", StringComparison.Ordinal).Split(' ')
+            Queue<string> expected = new(
+                peerResponse[0].Replace("reserve_pool:", "reserve_pool_size:", StringComparison.Ordinal).Split(' ')
             );
-            foreach (var column in here[0].Split(' '))
+            foreach (var column in dcpResponse[0].Split(' '))
             {
-                if (wanted.TryPeek(out var next) && next == column)
-                    wanted.Dequeue();
+                if (expected.TryPeek(out var next) && next == column)
+                    expected.Dequeue();
             }
 
-            if (wanted.Count > 0)
-                differences.Add($"{show}: {string.Join(' ', wanted)} missing or elsewhere in {here[0]}");
+            if (expected.Count > 0)
+                differences.Add($"{show}: {string.Join(' ', expected)} missing or elsewhere in {dcpResponse[0]}");
         }
 
         Assert.Empty(differences);
     }
 
     [Fact]
-    public async Task Mistakes_are_answered_in_its_words()
+    public async Task Invalid_commands_get_PgBouncer_s_error_messages()
     {
         await using var dcp = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var peer = await PgBouncerProcess.StartAsync(PoolerConfig.For(postgres.Server));
         List<string> differences = [];
-        foreach (var mistake in s_mistakes)
+        foreach (var invalidCommand in s_invalidCommands)
         {
-            using var ours = await PeerConsole.OpenAsync(dcp);
-            using var theirs = await PeerConsole.OpenAsync(peer);
-            var (here, there) = (
-                string.Join(", ", await ours.AskAsync(mistake)),
-                string.Join(", ", await theirs.AskAsync(mistake))
+            using var dcpConsole = await PeerConsole.OpenAsync(dcp);
+            using var peerConsole = await PeerConsole.OpenAsync(peer);
+            var (dcpResponse, peerResponse) = (
+                string.Join(", ", await dcpConsole.QueryAsync(invalidCommand)),
+                string.Join(", ", await peerConsole.QueryAsync(invalidCommand))
             );
-            if (here != there)
-                differences.Add($"{mistake}\n  ours:   {here}\n  theirs: {there}");
+            if (dcpResponse != peerResponse)
+                differences.Add($"{invalidCommand}\n  ours:   {dcpResponse}\n  theirs: {peerResponse}");
         }
 
         Assert.Empty(differences);

@@ -7,47 +7,47 @@ namespace Dcp.SystemTests.Admin;
 public sealed partial class TopCommandTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task It_fits_the_terminal_follows_its_size_and_leaves_it_as_it_was()
+    public async Task Top_fits_the_terminal_follows_resizes_and_restores_it()
     {
         await using var pooler = await StartAsync();
         await using var connection = await pooler.ConnectAsync();
-        var output = await InTerminalAsync(pooler, ["env", "-u", "NO_COLOR"]);
+        var output = await RunInTerminalAsync(pooler, ["env", "-u", "NO_COLOR"]);
         var parts = output.Split("\n--resized--\n");
 
         Assert.EndsWith("\nexit 0\n", output, StringComparison.Ordinal);
         Assert.Contains("\u001b[?1049h\u001b[?25l", parts[0], StringComparison.Ordinal);
         Assert.Contains("\u001b[?25h\u001b[?1049l", parts[1], StringComparison.Ordinal);
         Assert.Contains("\u001b[32mactive\u001b[0m", parts[0], StringComparison.Ordinal);
-        Assert.All(Screens(parts[0]), screen =>
+        Assert.All(ParseScreens(parts[0]), screen =>
             Assert.Equal((24, 80), (screen.Length, screen.Max(line => line.Length)))
         );
-        var small = Screens(parts[1])[^1];
+        var small = ParseScreens(parts[1])[^1];
         Assert.Equal(12, small.Length);
         Assert.All(small, line => Assert.InRange(line.Length, 0, 50));
-        Assert.Contains(Screens(parts[0])[0], line => line.StartsWith("POOL ", StringComparison.Ordinal));
+        Assert.Contains(ParseScreens(parts[0])[0], line => line.StartsWith("POOL ", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task No_color_means_none()
+    public async Task NO_COLOR_disables_colors()
     {
         await using var pooler = await StartAsync();
 
         Assert.DoesNotContain(
             "m",
-            SelectGraphicRendition().Match(await InTerminalAsync(pooler, ["env", "NO_COLOR=1"])).Value,
+            SelectGraphicRenditionRegex().Match(await RunInTerminalAsync(pooler, ["env", "NO_COLOR=1"])).Value,
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task Once_is_plain_text_with_pools_latencies_frontends_and_targets()
+    public async Task The_once_option_prints_pools_latencies_frontends_and_targets_as_plain_text()
     {
         await using var pooler = await StartAsync();
         await using var connection = await pooler.ConnectAsync();
-        var top = DcpProcess.RunAsync(["top", Uri(pooler), "--once", "--interval", "3"]);
+        var top = DcpProcess.RunAsync(["top", GetUri(pooler), "--once", "--interval", "3"]);
         while (!top.IsCompleted)
         {
-            await pooler.UntilIdleAsync();
+            await pooler.WaitUntilIdleAsync();
             Assert.Equal("1", await connection.ScalarAsync("select 1"));
         }
 
@@ -62,7 +62,7 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Without_a_terminal_it_says_what_to_do()
+    public async Task Without_a_terminal_top_says_what_to_do()
     {
         var result = await DcpProcess.RunAsync(["top", "host=127.0.0.1 user=x"]);
 
@@ -75,40 +75,40 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
     private async Task<PoolerProcess> StartAsync()
     {
         var config = PoolerConfig.For(postgres.Server);
-        config.More = $"""
+        config.ExtraSections = $"""
             [frontend pass]
-            bind = 127.0.0.1:{Ports.Free()}
+            bind = 127.0.0.1:{Ports.Reserve()}
             server one = 127.0.0.1:{postgres.Server.Port} check
-            server two = 127.0.0.1:{Ports.Free()} check
+            server two = 127.0.0.1:{Ports.Reserve()} check
             """;
         var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("pass/two");
         return pooler;
     }
 
-    private static async Task<string> InTerminalAsync(PoolerProcess pooler, string[] prefix)
+    private static async Task<string> RunInTerminalAsync(PoolerProcess pooler, string[] prefix)
     {
         var script = Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Admin", "TopTerminal.py");
         var result = await Tool.RunAsync(
             "python3",
-            [script, .. prefix, await DcpBinary.PathAsync(), "top", Uri(pooler), "--interval", "0.3"],
+            [script, .. prefix, await DcpBinary.PathAsync(), "top", GetUri(pooler), "--interval", "0.3"],
             environment: new Dictionary<string, string> { ["TERM"] = "xterm-256color" }
         );
         return result.EnsureSuccess().Output;
     }
 
-    private static string Uri(PoolerProcess pooler) =>
+    private static string GetUri(PoolerProcess pooler) =>
         $"postgresql://{Users.Admin}:{Users.Password}@127.0.0.1:{pooler.Port}/?sslmode=disable";
 
     /// <summary>Each frame's lines, as the terminal would have them.</summary>
-    private static string[][] Screens(string output) =>
+    private static string[][] ParseScreens(string output) =>
         [
             .. output
                 .Split("\u001b[H")
                 .Skip(1)
                 .Where(frame => frame.Contains("\u001b[J", StringComparison.Ordinal))
                 .Select(frame =>
-                    ControlSequence()
+                    ControlSequenceRegex()
                         .Replace(frame[..frame.IndexOf("\u001b[J", StringComparison.Ordinal)], "")
                         .Split('\n')
                         .Select(line => line.TrimEnd('\r'))
@@ -117,8 +117,8 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
         ];
 
     [GeneratedRegex(@"\x1b\[[0-9;?]*[A-Za-z]")]
-    private static partial Regex ControlSequence();
+    private static partial Regex ControlSequenceRegex();
 
     [GeneratedRegex(@"\x1b\[[0-9;]*m")]
-    private static partial Regex SelectGraphicRendition();
+    private static partial Regex SelectGraphicRenditionRegex();
 }

@@ -12,7 +12,7 @@ public sealed class BenchTests : IDisposable
     private const string Seconds = "3";
 
     // A bound for what never ends.
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(5);
 
     // A place for temporary files that only these tests use, and that the database's account can reach.
     private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-test-bench-").FullName;
@@ -76,7 +76,7 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
-    public async Task Both_ways_of_sealing_TLS_records_are_compared()
+    public async Task Both_TLS_record_implementations_are_compared()
     {
         var result = await BenchAsync(
             "--tls",
@@ -237,7 +237,7 @@ public sealed class BenchTests : IDisposable
         await Tool.RunAsync(
             await DcpBinary.PathAsync(),
             ["bench", .. arguments],
-            Limit,
+            RunTimeout,
             environment: new Dictionary<string, string> { ["TMPDIR"] = _scratch }
         );
 }

@@ -13,12 +13,12 @@ public sealed class HabitTests(PostgresFixture postgres)
     private const int Units = 100;
 
     /// <summary>
-    /// Each client prepares its statements or makes its settings once, and a server prepares a question.
+    /// Each client prepares its statements or makes its settings once, and a server prepares a probe.
     /// </summary>
-    private const int AtFirst = 8 * Clients;
+    private const int SetupAllowance = 8 * Clients;
 
     /// <summary>The most round trips and statements for one unit of work.</summary>
-    private static readonly Dictionary<string, (int RoundTrips, int Statements)> s_most = new()
+    private static readonly Dictionary<string, (int RoundTrips, int Statements)> s_maxCosts = new()
     {
         ["plain"] = (1, 1),
         ["extended"] = (1, 1),
@@ -37,7 +37,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         // BEGIN, SET and COMMIT in front of each query. The SET itself needs a server once for each of 50 tenants.
         ["own-name"] = (1, 4),
         ["schema-per-tenant"] = (4, 13),
-        // One SET in front of each statement, and behind the function a question for its setting.
+        // One SET in front of each statement, and behind the function a probe for its setting.
         ["tenant-setting"] = (4, 8),
         ["tenant-function"] = (2, 5),
     };
@@ -45,20 +45,20 @@ public sealed class HabitTests(PostgresFixture postgres)
     public static TheoryData<string> Habits => [.. Habit.All.Select(habit => habit.Name)];
 
     [Fact]
-    public async Task The_question_after_unreadable_code_needs_no_rights_of_the_user_who_came_first()
+    public async Task The_probe_after_opaque_code_needs_no_privileges_of_the_first_user()
     {
         const string sql = "do $$ begin execute 'select ' || (random() * 9)::int; end $$";
         var database = await postgres.CreateDatabaseAsync();
         await using CountingRelay relay = new(postgres.Port);
-        await using var pooler = await DcpProcess.StartAsync(OneServerBehind(relay, database));
+        await using var pooler = await DcpProcess.StartAsync(CreateSingleServerConfig(relay, database));
         foreach (var user in (string[])[Users.Admin, Users.Trust])
         {
             await using var client = await pooler.ConnectAsync(database, user);
             await client.ExecuteAsync(sql);
-            relay.Take();
+            relay.ReadAndResetCounts();
             for (var i = 0; i < Units; i++)
                 await client.ExecuteAsync(sql);
-            Assert.InRange(relay.Take().RoundTrips, Units, (2 * Units) + AtFirst);
+            Assert.InRange(relay.ReadAndResetCounts().RoundTrips, Units, (2 * Units) + SetupAllowance);
         }
     }
 
@@ -77,7 +77,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         }
 
         await using CountingRelay relay = new(postgres.Port);
-        await using var pooler = await DcpProcess.StartAsync(OneServerBehind(relay, database));
+        await using var pooler = await DcpProcess.StartAsync(CreateSingleServerConfig(relay, database));
         var script = Path.Combine(pooler.Directory, "habit.sql");
         await File.WriteAllTextAsync(script, habit.Script, TestContext.Current.CancellationToken);
 
@@ -91,25 +91,25 @@ public sealed class HabitTests(PostgresFixture postgres)
                         $"-t{units}",
                         $"-M{habit.Mode}",
                         $"-f{script}",
-                        .. Habit.Variables(scale: 1),
+                        .. Habit.GetVariables(scale: 1),
                         pooler.Conninfo(database, Users.Admin),
                     ]
                 )
             ).EnsureSuccess();
 
-        // On a busy machine, the first reading of the catalogue is put off until after the first transactions.
+        // On a busy machine, the first reading of the catalog is put off until after the first transactions.
         await RunAsync(1);
-        relay.Take();
+        relay.ReadAndResetCounts();
 
         await RunAsync(Units);
 
-        var (roundTrips, statements) = relay.Take();
-        const int all = Clients * Units;
-        Assert.InRange(roundTrips, all, (s_most[name].RoundTrips * all) + AtFirst);
-        Assert.InRange(statements, all, (s_most[name].Statements * all) + (4 * AtFirst));
+        var (roundTrips, statements) = relay.ReadAndResetCounts();
+        const int totalUnits = Clients * Units;
+        Assert.InRange(roundTrips, totalUnits, (s_maxCosts[name].RoundTrips * totalUnits) + SetupAllowance);
+        Assert.InRange(statements, totalUnits, (s_maxCosts[name].Statements * totalUnits) + (4 * SetupAllowance));
     }
 
-    private PoolerConfig OneServerBehind(CountingRelay relay, string database)
+    private PoolerConfig CreateSingleServerConfig(CountingRelay relay, string database)
     {
         var config = PoolerConfig.For(
             postgres.Server,

@@ -12,8 +12,8 @@ namespace Dcp.SystemTests.Bench;
 [Trait("Category", "Instructions")]
 public sealed partial class InstructionTests : IDisposable
 {
-    private const int Few = 2_000;
-    private const int Many = 12_000;
+    private const int ShortRun = 2_000;
+    private const int LongRun = 12_000;
 
     private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-test-instructions-").FullName;
 
@@ -26,7 +26,7 @@ public sealed partial class InstructionTests : IDisposable
     [InlineData("simple", 64, 6_900)]
     [InlineData("extended", 16, 9_750)]
     [InlineData("prepared", 16, 9_000)]
-    public async Task A_transaction_takes_no_more_instructions_than_it_did(string mode, int clients, int most)
+    public async Task A_transaction_takes_no_more_instructions_than_it_did(string mode, int clients, int max)
     {
         var dcp = await DcpBinary.PathAsync();
         Assert.SkipWhen(
@@ -35,19 +35,19 @@ public sealed partial class InstructionTests : IDisposable
         );
 
         // Copied without its symbol file, which valgrind cannot read.
-        var alone = Path.Combine(_scratch, "dcp");
-        File.Copy(dcp, alone);
-        var few = await CountAsync(alone, mode, clients, Few);
-        var many = await CountAsync(alone, mode, clients, Many);
+        var isolatedBinary = Path.Combine(_scratch, "dcp");
+        File.Copy(dcp, isolatedBinary);
+        var few = await CountAsync(isolatedBinary, mode, clients, ShortRun);
+        var many = await CountAsync(isolatedBinary, mode, clients, LongRun);
 
-        var each = (many - few) / (double)(Many - Few);
+        var perTransaction = (many - few) / (double)(LongRun - ShortRun);
         TestContext.Current.SendDiagnosticMessage(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{mode}, {clients} clients: {each:0} instructions a transaction"
+                $"{mode}, {clients} clients: {perTransaction:0} instructions a transaction"
             )
         );
-        Assert.InRange(each, 2_000, most);
+        Assert.InRange(perTransaction, 2_000, max);
     }
 
     private async Task<long> CountAsync(string dcp, string mode, int clients, int transactions)
@@ -73,7 +73,7 @@ public sealed partial class InstructionTests : IDisposable
         result.EnsureSuccess();
         Assert.Contains($"{transactions} transactions", result.Output, StringComparison.Ordinal);
         return long.Parse(
-            Refs().Match(result.Error).Groups[1].Value,
+            RefsRegex().Match(result.Error).Groups[1].Value,
             NumberStyles.AllowThousands,
             CultureInfo.InvariantCulture
         );
@@ -81,5 +81,5 @@ public sealed partial class InstructionTests : IDisposable
 
     // ==123== I   refs:      1,234,567
     [GeneratedRegex("I *refs: *([0-9,]+)")]
-    private static partial Regex Refs();
+    private static partial Regex RefsRegex();
 }

@@ -16,7 +16,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [InlineData("prepared")]
     public async Task Pgbench_works_in_every_protocol(string protocol)
     {
-        await using var pooler = await ClientPooler.StartAsync(postgres);
+        await using var pooler = await DriverPooler.StartAsync(postgres);
         await BenchAsync(pooler, ["-i", "-s", "1", "-q"]);
         var result = await BenchAsync(pooler, ["-M", protocol, "-c", "8", "-j", "8", "-t", "25", "--no-vacuum"]);
         Assert.Equal(200, Tool.PgbenchTransactions(result));
@@ -28,7 +28,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [InlineData("prepared")]
     public async Task Pgbench_works_with_pipelines(string protocol)
     {
-        await using var pooler = await ClientPooler.StartAsync(postgres);
+        await using var pooler = await DriverPooler.StartAsync(postgres);
         var script = Path.GetTempFileName();
         try
         {
@@ -53,7 +53,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [Fact]
     public async Task A_dump_is_taken_and_restored_through_the_pooler()
     {
-        await using var pooler = await ClientPooler.StartAsync(postgres);
+        await using var pooler = await DriverPooler.StartAsync(postgres);
         var other = await postgres.CreateDatabaseAsync();
         const string sql =
             "create table t(a int primary key, b text); insert into t select g, repeat('x', g) from generate_series(1, 500) g; create view v as select * from t; create index on t(b);";
@@ -79,9 +79,9 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Psql_works_with_what_it_asks_behind_the_scenes()
+    public async Task Psql_s_internal_queries_work()
     {
-        await using var pooler = await ClientPooler.StartAsync(postgres);
+        await using var pooler = await DriverPooler.StartAsync(postgres);
         const string sql = """
             create table t(a int primary key, b text);
             \copy t from program 'seq -f "%g,x" 1 100' with (format csv)
@@ -100,7 +100,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         Assert.Contains("UTF8", result.Output, StringComparison.Ordinal);
     }
 
-    private static async Task<ToolResult> BenchAsync(ClientPooler pooler, string[] arguments)
+    private static async Task<ToolResult> BenchAsync(DriverPooler pooler, string[] arguments)
     {
         var result = await Tool.PgbenchAsync(
             ["-h", "127.0.0.1", "-p", $"{pooler.Port}", "-U", Users.Scram, .. arguments, pooler.Database],

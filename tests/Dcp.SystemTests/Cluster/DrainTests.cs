@@ -7,29 +7,29 @@ namespace Dcp.SystemTests.Cluster;
 /// <summary>DRAIN and ACCEPT: an address leaves this host, and no transaction is lost.</summary>
 public sealed class DrainTests(PostgresFixture postgres)
 {
-    private const string Leaving = "127.0.0.2";
+    private const string DrainedAddress = "127.0.0.2";
 
     [Fact]
-    public async Task Idle_clients_are_sent_away_and_a_running_transaction_ends_first()
+    public async Task Idle_clients_are_disconnected_and_a_running_transaction_ends_first()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
-        await using var elsewhere = await ConnectAsync(pooler, database, "127.0.0.1");
-        await using var idle = await ConnectAsync(pooler, database, Leaving);
-        await using var busy = await ConnectAsync(pooler, database, Leaving);
+        await using var otherAddressClient = await ConnectAsync(pooler, database, "127.0.0.1");
+        await using var idle = await ConnectAsync(pooler, database, DrainedAddress);
+        await using var busy = await ConnectAsync(pooler, database, DrainedAddress);
         await busy.ExecuteAsync("create table t(a int)");
         await busy.ExecuteAsync("begin; insert into t values (1)");
 
-        var drain = pooler.ConsoleAsync($"DRAIN \"{Leaving} 60000\"");
+        var drain = pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 60000\"");
         await pooler.WaitForLogAsync("the virtual IP address is moving");
-        var sentAway = await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"));
-        Assert.Equal(PostgresErrorCodes.AdminShutdown, sentAway.SqlState);
+        var disconnectError = await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"));
+        Assert.Equal(PostgresErrorCodes.AdminShutdown, disconnectError.SqlState);
         Assert.False(drain.IsCompleted);
         Assert.Equal("1", await busy.ScalarAsync("select a from t"));
         await busy.ExecuteAsync("commit");
 
         (await drain).EnsureSuccess();
-        Assert.Equal("1", await elsewhere.ScalarAsync("select a from t"));
+        Assert.Equal("1", await otherAddressClient.ScalarAsync("select a from t"));
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => busy.ScalarAsync("select 1"));
     }
 
@@ -37,10 +37,10 @@ public sealed class DrainTests(PostgresFixture postgres)
     public async Task A_transaction_that_outlives_the_limit_is_cut()
     {
         await using var pooler = await StartAsync();
-        await using var busy = await ConnectAsync(pooler, "app", Leaving);
+        await using var busy = await ConnectAsync(pooler, "app", DrainedAddress);
         await busy.ExecuteAsync("begin");
 
-        (await pooler.ConsoleAsync($"DRAIN \"{Leaving} 50\"")).EnsureSuccess();
+        (await pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 50\"")).EnsureSuccess();
 
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => busy.ExecuteAsync("commit"));
         await pooler.WaitForLogAsync("disconnecting 1 client of 127.0.0.2");
@@ -50,15 +50,15 @@ public sealed class DrainTests(PostgresFixture postgres)
     public async Task New_clients_wait_during_a_drain_and_are_accepted_if_the_address_stays()
     {
         await using var pooler = await StartAsync();
-        await using var busy = await ConnectAsync(pooler, "app", Leaving);
+        await using var busy = await ConnectAsync(pooler, "app", DrainedAddress);
         await busy.ExecuteAsync("begin");
-        var drain = pooler.ConsoleAsync($"DRAIN \"{Leaving} 60000\"");
+        var drain = pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 60000\"");
         await pooler.WaitForLogAsync("DRAIN");
-        var late = ConnectAsync(pooler, "app", Leaving);
+        var late = ConnectAsync(pooler, "app", DrainedAddress);
         Assert.Equal("1", await busy.ScalarAsync("select 1"));
         Assert.False(late.IsCompleted);
 
-        (await pooler.ConsoleAsync($"ACCEPT \"{Leaving}\"")).EnsureSuccess();
+        (await pooler.ConsoleAsync($"ACCEPT \"{DrainedAddress}\"")).EnsureSuccess();
 
         await using var connection = await late;
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
@@ -68,16 +68,16 @@ public sealed class DrainTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task After_a_drain_clients_are_sent_away_until_the_address_is_back()
+    public async Task After_a_drain_clients_are_disconnected_until_the_address_is_back()
     {
         await using var pooler = await StartAsync();
-        (await pooler.ConsoleAsync($"DRAIN \"{Leaving}\"")).EnsureSuccess();
+        (await pooler.ConsoleAsync($"DRAIN \"{DrainedAddress}\"")).EnsureSuccess();
 
-        var refused = await Assert.ThrowsAnyAsync<Exception>(() => ConnectAsync(pooler, "app", Leaving));
-        Assert.True(refused is NpgsqlException or SocketException, refused.ToString());
-        (await pooler.ConsoleAsync($"ACCEPT \"{Leaving}\"")).EnsureSuccess();
+        var rejected = await Assert.ThrowsAnyAsync<Exception>(() => ConnectAsync(pooler, "app", DrainedAddress));
+        Assert.True(rejected is NpgsqlException or SocketException, rejected.ToString());
+        (await pooler.ConsoleAsync($"ACCEPT \"{DrainedAddress}\"")).EnsureSuccess();
 
-        await using var connection = await ConnectAsync(pooler, "app", Leaving);
+        await using var connection = await ConnectAsync(pooler, "app", DrainedAddress);
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
     }
 
@@ -85,7 +85,7 @@ public sealed class DrainTests(PostgresFixture postgres)
     [InlineData("DRAIN nowhere")]
     [InlineData("DRAIN \"127.0.0.2 soon\"")]
     [InlineData("ACCEPT")]
-    public async Task Drain_and_accept_refuse_anything_but_an_address(string command)
+    public async Task Drain_and_accept_reject_anything_but_an_address(string command)
     {
         await using var pooler = await StartAsync();
 
@@ -100,7 +100,9 @@ public sealed class DrainTests(PostgresFixture postgres)
 
     private static async Task<NpgsqlConnection> ConnectAsync(PoolerProcess pooler, string database, string host)
     {
-        NpgsqlConnectionStringBuilder settings = new(Connections.Describe(pooler.Port, database, Users.Trust))
+        NpgsqlConnectionStringBuilder settings = new(
+            Connections.GetConnectionString(pooler.Port, database, Users.Trust)
+        )
         {
             Host = host,
         };

@@ -14,10 +14,10 @@ public sealed class LabTests
     public async Task Each_fault_loses_nothing_and_nothing_is_left_afterwards()
     {
         await using var lab = await LabScope.UpAsync();
-        var again = await lab.RunAsync("up");
-        Assert.Equal(1, again.ExitCode);
-        Assert.Contains("is already running", again.Error, StringComparison.Ordinal);
-        await CanBeReachedFromOutsideAsync(lab);
+        var secondUp = await lab.RunAsync("up");
+        Assert.Equal(1, secondUp.ExitCode);
+        Assert.Contains("is already running", secondUp.Error, StringComparison.Ordinal);
+        await AssertReachableFromOutsideAsync(lab);
         var file = Path.GetTempFileName();
 
         // Clients with long time limits: the test checks correctness, not speed, because other tests keep the machine
@@ -46,7 +46,7 @@ public sealed class LabTests
     public async Task Addresses_spread_over_three_hosts_and_only_a_dead_hosts_one_moves()
     {
         await using var lab = await LabScope.UpAsync("--nodes", "3", "--vips", "2", "--ipv6");
-        var before = await lab.HoldersAsync();
+        var before = await lab.GetVipHoldersAsync();
         Assert.Equal(["vip1", "vip2", "vip3"], before.Keys.Order());
         Assert.Equal(3, before.Values.Distinct().Count());
 
@@ -54,15 +54,15 @@ public sealed class LabTests
         (await lab.ExecAsync(before["vip1"], "crm_verify", "--live-check", "-V")).EnsureSuccess();
 
         // The third is of IPv6.
-        await AnswersAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
+        await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
         (await lab.RunAsync("kill", before["vip3"])).EnsureSuccess();
-        await lab.SettleAsync();
+        await lab.WaitUntilHealthyAsync();
 
-        var after = await lab.HoldersAsync();
+        var after = await lab.GetVipHoldersAsync();
         Assert.Equal(before["vip1"], after["vip1"]);
         Assert.Equal(before["vip2"], after["vip2"]);
         Assert.Contains(after["vip3"], new[] { before["vip1"], before["vip2"] });
-        await AnswersAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
+        await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
 
         // One host of three has no majority: it cannot know whether the others are alive, so it stops its resources.
         // The other two die at once: after one alone, the rest would fence it and so bring it back.
@@ -70,18 +70,18 @@ public sealed class LabTests
         foreach (var killed in await Task.WhenAll(others.Select(host => lab.RunAsync("kill", host))))
             killed.EnsureSuccess();
         await WaitForAsync(
-            async () => (await lab.HoldersAsync()).Count == 0,
+            async () => (await lab.GetVipHoldersAsync()).Count == 0,
             () => "the last host keeps its addresses"
         );
-        await lab.StatusAsync(before["vip1"], status => status.Contains("NO QUORUM", StringComparison.Ordinal));
+        await lab.WaitForStatusAsync(before["vip1"], status => status.Contains("NO QUORUM", StringComparison.Ordinal));
         foreach (var host in others)
             (await lab.RunAsync("heal", host)).EnsureSuccess();
-        await lab.SettleAsync();
-        await AnswersAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
+        await lab.WaitUntilHealthyAsync();
+        await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
     }
 
     /// <summary>From the shell and the browser of the machine that the lab is on.</summary>
-    private static async Task CanBeReachedFromOutsideAsync(LabScope lab)
+    private static async Task AssertReachableFromOutsideAsync(LabScope lab)
     {
         using var status = JsonDocument.Parse((await lab.RunAsync("status", "--json")).EnsureSuccess().Output);
         var connect = status.RootElement.GetProperty("connect").GetString()!;
@@ -95,7 +95,11 @@ public sealed class LabTests
     [Trait("Category", "Slow")]
     [InlineData("echo no >&2; exit 1", "host-killed", "was not fenced: the fence agent fails")]
     [InlineData("exit 0", "link-cut", "the fence agent falsely reported success")]
-    public async Task A_drill_names_a_fence_agent_that_does_not_do_its_work(string answer, string fault, string verdict)
+    public async Task A_drill_names_a_fence_agent_that_does_not_do_its_work(
+        string response,
+        string fault,
+        string verdict
+    )
     {
         await using var lab = await LabScope.UpAsync();
         var agent = $"/run/dcp-lab/{lab.Name}/layers/usr/sbin/fence_dcp_lab";
@@ -106,7 +110,7 @@ public sealed class LabTests
             $"""
             #!/bin/sh
             input=$(cat)
-            case $input in *action=off* | *action=reboot*) {answer} ;; esac
+            case $input in *action=off* | *action=reboot*) {response} ;; esac
             printf '%s\n' "$input" | exec /usr/sbin/fence_dcp_lab.true "$@"
             """,
             TestContext.Current.CancellationToken
@@ -117,19 +121,19 @@ public sealed class LabTests
         Assert.Equal(4, drill.ExitCode);
         Assert.Contains(verdict, drill.Output, StringComparison.Ordinal);
         // The fault is undone all the same.
-        await lab.SettleAsync();
+        await lab.WaitUntilHealthyAsync();
     }
 
-    private static async Task AnswersAsync(LabScope lab, params string[] addresses)
+    private static async Task AssertRespondsAsync(LabScope lab, params string[] addresses)
     {
         foreach (var address in addresses)
         {
             // The hosts may be settled before the client has learned the address's new host.
-            var said = "";
+            var output = "";
             await WaitForAsync(
                 async () =>
                 {
-                    var answer = await lab.DcpInAsync(
+                    var response = await lab.RunDcpAsync(
                         "client",
                         "lab",
                         "sql",
@@ -139,15 +143,15 @@ public sealed class LabTests
                         "6432",
                         "select 42"
                     );
-                    said = answer.Output + answer.Error;
-                    return answer.Output.Trim() == "42";
+                    output = response.Output + response.Error;
+                    return response.Output.Trim() == "42";
                 },
-                () => $"{address}: {said}"
+                () => $"{address}: {output}"
             );
         }
     }
 
-    private static async Task WaitForAsync(Func<Task<bool>> condition, Func<string> otherwise)
+    private static async Task WaitForAsync(Func<Task<bool>> condition, Func<string> failureMessage)
     {
         for (var i = 0; i < 600; i++)
         {
@@ -156,7 +160,7 @@ public sealed class LabTests
             await Task.Delay(200);
         }
 
-        Assert.Fail(otherwise());
+        Assert.Fail(failureMessage());
     }
 
     [Fact]
@@ -184,7 +188,7 @@ public sealed class LabTests
     [InlineData(2, "--vips must be between 1 and 4", "up", "--vips", "5")]
     [InlineData(2, "--minutes must be greater than 0", "soak", "--minutes", "0")]
     [InlineData(1, "unknown fault 'flood'", "drill", "--faults", "flood")]
-    public async Task Invalid_options_and_missing_labs_are_refused(int code, string message, params string[] arguments)
+    public async Task Invalid_options_and_missing_labs_are_rejected(int code, string message, params string[] arguments)
     {
         var result = await DcpProcess.RunAsync(["lab", .. arguments]);
 

@@ -13,7 +13,7 @@ public sealed class OcfTesterTests : IDisposable
     private const string Tester = "/usr/sbin/ocf-tester";
 
     // A network of its own for each: an address to put on, and no other dcp to meet.
-    private const string InOwnNetwork = """
+    private const string NetworkNamespaceScript = """
         mount -t sysfs sysfs /sys && ip link set lo up && ip link add d0 type bridge && ip addr add 10.9.9.1/24 dev d0 && ip link set d0 up && exec "$@"
         """;
 
@@ -22,7 +22,7 @@ public sealed class OcfTesterTests : IDisposable
     [InlineData("vip", "ip=10.9.9.7", "cidr_netmask=24", "drain=1s")]
     public async Task An_agent_passes_every_check(string agent, params string[] parameters)
     {
-        await using var means = await LabScope.CreateAsync();
+        await using var lab = await LabScope.CreateAsync();
         if (!File.Exists(Tester))
             Assert.Skip("ocf-tester (Debian: resource-agents) is not installed");
         var script = Path.Combine(_directory, agent);
@@ -45,7 +45,7 @@ public sealed class OcfTesterTests : IDisposable
             app = host=127.0.0.1 port=1 user=app
             [pgbouncer]
             listen_addr = 127.0.0.1
-            listen_port = {Ports.Free()}
+            listen_port = {Ports.Reserve()}
             unix_socket_dir = {_directory}
             auth_type = any
             logfile = {_directory}/dcp.log
@@ -58,7 +58,19 @@ public sealed class OcfTesterTests : IDisposable
 
         var result = await Tool.RunAsync(
             "unshare",
-            ["--net", "--mount", "sh", "-c", InOwnNetwork, "sh", Tester, "-n", $"dcp-test-{agent}", .. options, script],
+            [
+                "--net",
+                "--mount",
+                "sh",
+                "-c",
+                NetworkNamespaceScript,
+                "sh",
+                Tester,
+                "-n",
+                $"dcp-test-{agent}",
+                .. options,
+                script,
+            ],
             TimeSpan.FromMinutes(5)
         );
 

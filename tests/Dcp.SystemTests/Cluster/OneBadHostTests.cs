@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.Cluster;
 [Trait("Category", "Tools")]
 public sealed class OneBadHostTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(4);
 
     /// <summary>Each breaks a host so that a dcp that starts there notices, and mends it.</summary>
     private static readonly (string Name, string Break, string Mend)[] Faults =
@@ -44,90 +44,91 @@ public sealed class OneBadHostTests
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task Whatever_is_wrong_with_one_host_the_other_serves_and_the_way_back_needs_nobody()
+    public async Task With_any_fault_on_one_host_the_other_serves_and_recovery_is_automatic()
     {
         await using var lab = await LabScope.UpAsync();
-        var good = (await lab.HoldersAsync())["vip1"];
+        var good = (await lab.GetVipHoldersAsync())["vip1"];
         var bad = good == "ha1" ? "ha2" : "ha1";
-        foreach (var (name, breaking, mending) in Faults)
+        foreach (var (name, breakScript, repairScript) in Faults)
         {
-            var pooler = await PoolerAsync(lab, good);
-            await ShellAsync(lab, bad, breaking);
-            await EndPoolerAsync(lab, bad);
+            var pooler = await GetPoolerPidAsync(lab, good);
+            await ShellAsync(lab, bad, breakScript);
+            await KillPoolerAsync(lab, bad);
 
-            // Long enough for Pacemaker to hear of it and to decide; whatever it decides, clients are served.
+            // Long enough for Pacemaker to notice it and to decide; whatever it decides, clients are served.
             for (var i = 0; i < 10; i++)
             {
                 await Task.Delay(500, TestContext.Current.CancellationToken);
-                Assert.True(await AnswersAsync(lab) is null, $"{name}: {await AnswersAsync(lab)}");
+                Assert.True(await TryQueryAsync(lab) is null, $"{name}: {await TryQueryAsync(lab)}");
             }
 
-            Assert.True(pooler == await PoolerAsync(lab, good), $"{name}: dcp was ended on the good host");
-            Assert.Equal(good, (await lab.HoldersAsync()).GetValueOrDefault("vip1"));
-            await ShellAsync(lab, bad, mending);
-            await lab.SettleAsync();
+            Assert.True(pooler == await GetPoolerPidAsync(lab, good), $"{name}: dcp was ended on the good host");
+            Assert.Equal(good, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
+            await ShellAsync(lab, bad, repairScript);
+            await lab.WaitUntilHealthyAsync();
         }
 
         Assert.False(File.Exists($"/run/dcp-lab/{lab.Name}/fence.log"), "a host was fenced for its files");
     }
 
     [Fact]
-    public async Task An_address_goes_where_clients_find_somebody()
+    public async Task An_address_moves_to_a_host_that_serves_clients()
     {
         await using var lab = await LabScope.UpAsync();
-        var good = (await lab.HoldersAsync())["vip1"];
+        var good = (await lab.GetVipHoldersAsync())["vip1"];
         var bad = good == "ha1" ? "ha2" : "ha1";
 
         // Another port on one host: the address goes there only while no other host has a running dcp.
         await ShellAsync(lab, bad, "sed -i 's/^listen_port = 6432/listen_port = 6433/' /etc/dcp/dcp.ini");
-        await EndPoolerAsync(lab, bad);
-        await UntilAsync(
+        await KillPoolerAsync(lab, bad);
+        await WaitUntilAsync(
             async () => await HasAttributeAsync(lab, bad, "dcp-port", "6433"),
             "no word of the other port"
         );
-        await EndPoolerAsync(lab, good);
-        await UntilAsync(
-            async () => (await lab.HoldersAsync()).GetValueOrDefault("vip1") == good && await AnswersAsync(lab) is null,
+        await KillPoolerAsync(lab, good);
+        await WaitUntilAsync(
+            async () =>
+                (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == good && await TryQueryAsync(lab) is null,
             "the address is not where its port is"
         );
         await ShellAsync(lab, bad, "sed -i 's/^listen_port = 6433/listen_port = 6432/' /etc/dcp/dcp.ini");
-        await EndPoolerAsync(lab, bad);
-        await lab.SettleAsync();
+        await KillPoolerAsync(lab, bad);
+        await lab.WaitUntilHealthyAsync();
 
         // One host without the database: the address leaves it. Both without: it stays, and queries wait.
         (await lab.RunAsync("cut", good, "db")).EnsureSuccess();
-        await UntilAsync(
-            async () => (await lab.HoldersAsync()).GetValueOrDefault("vip1") == bad,
+        await WaitUntilAsync(
+            async () => (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == bad,
             "the address stays without a database"
         );
         (await lab.RunAsync("cut", bad, "db")).EnsureSuccess();
-        await UntilAsync(
+        await WaitUntilAsync(
             async () => await HasAttributeAsync(lab, bad, "dcp-database", "0"),
             "nobody misses the database"
         );
-        var waiting = AnswersAsync(lab);
+        var waiting = TryQueryAsync(lab);
         for (var i = 0; i < 5; i++)
         {
             await Task.Delay(1000, TestContext.Current.CancellationToken);
-            Assert.Equal(bad, (await lab.HoldersAsync()).GetValueOrDefault("vip1"));
+            Assert.Equal(bad, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
         }
 
         Assert.False(waiting.IsCompleted);
         (await lab.RunAsync("heal", good)).EnsureSuccess();
         (await lab.RunAsync("heal", bad)).EnsureSuccess();
         await waiting;
-        await lab.SettleAsync();
-        Assert.Null(await AnswersAsync(lab));
+        await lab.WaitUntilHealthyAsync();
+        Assert.Null(await TryQueryAsync(lab));
     }
 
     private static async Task ShellAsync(LabScope lab, string host, string script) =>
         (await lab.ExecAsync(host, "env", $"DCP={await DcpBinary.PathAsync()}", "sh", "-c", script)).EnsureSuccess();
 
     /// <summary>The supervisor and its child, as after a crash of both.</summary>
-    private static Task EndPoolerAsync(LabScope lab, string host) =>
+    private static Task KillPoolerAsync(LabScope lab, string host) =>
         ShellAsync(lab, host, "kill -9 -$(pgrep -o -f ' supervise /etc/dcp/dcp.ini')");
 
-    private static async Task<string> PoolerAsync(LabScope lab, string host) =>
+    private static async Task<string> GetPoolerPidAsync(LabScope lab, string host) =>
         (await lab.ExecAsync(host, "pgrep", "-f", " serve /etc/dcp/dcp.ini")).EnsureSuccess().Output.Trim();
 
     private static async Task<bool> HasAttributeAsync(LabScope lab, string host, string name, string value) =>
@@ -137,20 +138,20 @@ public sealed class OneBadHostTests
         );
 
     /// <summary>Null when a query through the address is answered.</summary>
-    private static async Task<string?> AnswersAsync(LabScope lab)
+    private static async Task<string?> TryQueryAsync(LabScope lab)
     {
-        var answer = await lab.DcpInAsync("client", "lab", "sql", "app", "app", "10.77.0.100", "6432", "select 42");
-        return answer.Output.Trim() == "42" ? null : answer.Output + answer.Error;
+        var response = await lab.RunDcpAsync("client", "lab", "sql", "app", "app", "10.77.0.100", "6432", "select 42");
+        return response.Output.Trim() == "42" ? null : response.Output + response.Error;
     }
 
-    private static async Task UntilAsync(Func<Task<bool>> condition, string otherwise)
+    private static async Task WaitUntilAsync(Func<Task<bool>> condition, string failureMessage)
     {
-        for (var end = DateTime.UtcNow + Patience; DateTime.UtcNow < end; await Task.Delay(200))
+        for (var end = DateTime.UtcNow + RecoveryTimeout; DateTime.UtcNow < end; await Task.Delay(200))
         {
             if (await condition())
                 return;
         }
 
-        Assert.Fail(otherwise);
+        Assert.Fail(failureMessage);
     }
 }

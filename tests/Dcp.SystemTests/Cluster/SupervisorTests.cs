@@ -13,14 +13,14 @@ public sealed class SupervisorTests(PostgresFixture postgres)
         await using var lost = await pooler.ConnectAsync();
         for (var i = 0; i < 3; i++)
         {
-            var before = Child(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
+            var before = FindChild(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
             Signals.Send(before, Signals.Kill);
             await Processes.WaitForEndAsync(before);
 
             // No client is refused, even directly after the start.
             await using var connection = await pooler.ConnectAsync();
             Assert.Equal("1", await connection.ScalarAsync("select 1"));
-            Assert.NotEqual(before, Child(pooler.Pid));
+            Assert.NotEqual(before, FindChild(pooler.Pid));
         }
 
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => lost.ScalarAsync("select 1"));
@@ -28,16 +28,16 @@ public sealed class SupervisorTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_stopped_dcp_goes_on_and_keeps_its_clients()
+    public async Task A_stopped_dcp_continues_and_keeps_its_clients()
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync();
-        var child = Child(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
+        var child = FindChild(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
 
         Signals.Send(child, Signals.Stop);
 
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
-        Assert.Equal(child, Child(pooler.Pid));
+        Assert.Equal(child, FindChild(pooler.Pid));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class SupervisorTests(PostgresFixture postgres)
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync();
-        var child = Child(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
+        var child = FindChild(pooler.Pid) ?? throw new InvalidOperationException("no dcp under the supervisor");
 
         pooler.Signal(Signals.Kill);
         await pooler.WaitForExitAsync();
@@ -62,5 +62,5 @@ public sealed class SupervisorTests(PostgresFixture postgres)
         Assert.Equal(0, await pooler.WaitForExitAsync());
     }
 
-    private static int? Child(int pid) => Processes.ChildrenOf(pid) is [var child, ..] ? child : null;
+    private static int? FindChild(int pid) => Processes.GetChildren(pid) is [var child, ..] ? child : null;
 }

@@ -1,11 +1,11 @@
 using System.Globalization;
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// <c>bench/cockroachdb-check</c>, for people with a real cluster: here with the stand-in, which is not CockroachDB.
+/// <c>bench/cockroachdb-check</c>, for people with a real cluster: here with the fake, which is not CockroachDB.
 /// </summary>
 [Trait("Category", "Tools")]
 public sealed class CheckScriptTests(PostgresFixture postgres)
@@ -18,48 +18,48 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
     public async Task A_cluster_that_behaves_as_dcp_expects_passes(string version)
     {
         var database = await postgres.CreateDatabaseAsync();
-        StandInOptions options = new() { Version = version, InitialWait = TimeSpan.FromSeconds(2) };
-        using StandInCluster cluster = new(postgres.Port, options);
-        await StandInRegistry.PublishAsync(postgres.Server, database, cluster);
+        FakeClusterOptions options = new() { Version = version, InitialWait = TimeSpan.FromSeconds(2) };
+        using FakeCluster cluster = new(postgres.Port, options);
+        await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
 
         var check = CheckAsync(cluster, database, "--drain", "15");
-        await Progress.UntilAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.Selects > 200);
+        await Progress.WaitUntilAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.Selects > 200);
         await cluster.Nodes[0].StopAsync();
         cluster.Nodes[0].Start();
-        var said = await check;
-        Assert.True(said.ExitCode == 0, said.Output + said.Error);
-        Assert.Contains($"CockroachDB CCL {version}", said.Output, StringComparison.Ordinal);
-        Assert.Contains($"shared/{cluster.Nodes[0].Address} is DRAIN", said.Output, StringComparison.Ordinal);
-        Assert.Contains(" as expected, 0 not. ", said.Output, StringComparison.Ordinal);
+        var output = await check;
+        Assert.True(output.ExitCode == 0, output.Output + output.Error);
+        Assert.Contains($"CockroachDB CCL {version}", output.Output, StringComparison.Ordinal);
+        Assert.Contains($"shared/{cluster.Nodes[0].Address} is DRAIN", output.Output, StringComparison.Ordinal);
+        Assert.Contains(" as expected, 0 not. ", output.Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_check_script_reports_every_difference()
     {
         var database = await postgres.CreateDatabaseAsync();
-        using StandInCluster cluster = new(postgres.Port);
-        await StandInRegistry.PublishAsync(postgres.Server, database, cluster);
-        cluster.Nodes[1].IsCutOff = true;
-        var said = await CheckAsync(cluster, database);
-        Assert.Equal(1, said.ExitCode);
-        Assert.Contains($"OTHER  {cluster.Nodes[1].Address} is ready: ", said.Output, StringComparison.Ordinal);
-        Assert.Contains("OTHER  all nodes are up: ", said.Output, StringComparison.Ordinal);
-        Assert.Contains(" as expected, 2 not. ", said.Output, StringComparison.Ordinal);
+        using FakeCluster cluster = new(postgres.Port);
+        await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
+        cluster.Nodes[1].IsPartitioned = true;
+        var output = await CheckAsync(cluster, database);
+        Assert.Equal(1, output.ExitCode);
+        Assert.Contains($"OTHER  {cluster.Nodes[1].Address} is ready: ", output.Output, StringComparison.Ordinal);
+        Assert.Contains("OTHER  all nodes are up: ", output.Output, StringComparison.Ordinal);
+        Assert.Contains(" as expected, 2 not. ", output.Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_database_that_is_no_CockroachDB_is_refused()
+    public async Task A_database_that_is_no_CockroachDB_is_rejected()
     {
-        var said = await CheckAsync("127.0.0.1", postgres.Port, httpPort: 1, "app");
-        Assert.Equal(2, said.ExitCode);
+        var output = await CheckAsync("127.0.0.1", postgres.Port, httpPort: 1, "app");
+        Assert.Equal(2, output.ExitCode);
         Assert.Contains(
             $"no CockroachDB server found at 127.0.0.1:{postgres.Port}",
-            said.Error,
+            output.Error,
             StringComparison.Ordinal
         );
     }
 
-    private static Task<ToolResult> CheckAsync(StandInCluster cluster, string database, params string[] arguments) =>
+    private static Task<ToolResult> CheckAsync(FakeCluster cluster, string database, params string[] arguments) =>
         CheckAsync(cluster.Hosts, cluster.Port, cluster.HttpPort, database, arguments);
 
     private static async Task<ToolResult> CheckAsync(

@@ -1,41 +1,41 @@
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 using Npgsql;
 
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// Reads and writes through one entry, where reads may see the past, with the stand-in for CockroachDB (which is not
+/// Reads and writes through one entry, where reads may see the past, with the fake for CockroachDB (which is not
 /// CockroachDB). Its data is never old: its setting tells which requests would read the past.
 /// </summary>
 public sealed class FollowerReadsTests(PostgresFixture postgres)
 {
-    private const string IsOld = "select current_setting('default_transaction_use_follower_reads')";
+    private const string IsFollowerReadSql = "select current_setting('default_transaction_use_follower_reads')";
 
     [Fact]
-    public async Task Reads_see_the_past_when_that_has_all_that_their_client_has_seen()
+    public async Task Follower_reads_are_used_once_they_include_all_that_the_client_has_seen()
     {
         var database = await postgres.CreateDatabaseAsync();
-        using StandInCluster cluster = new(
+        using FakeCluster cluster = new(
             postgres.Port,
-            new StandInOptions { Nodes = 2, FollowerAge = TimeSpan.FromSeconds(2.5) }
+            new FakeClusterOptions { Nodes = 2, FollowerAge = TimeSpan.FromSeconds(2.5) }
         );
         PoolerConfig config = new();
         config.Databases[database] = $"{cluster.Entry} reads=statement follower_reads=1 read_functions=add_one";
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var client = await pooler.ConnectAsync(database);
-        Assert.Equal("on", await client.ScalarAsync(IsOld));
+        Assert.Equal("on", await client.ScalarAsync(IsFollowerReadSql));
         await client.ExecuteAsync(
             "create table t (a int);"
                 + "create function add_one() returns int language sql as 'insert into t values (1) returning 1'"
         );
-        Assert.Equal("off", await client.ScalarAsync(IsOld));
-        await UntilOldAsync(client);
+        Assert.Equal("off", await client.ScalarAsync(IsFollowerReadSql));
+        await WaitForFollowerReadAsync(client);
 
         // A function that writes, although it is declared to read, is refused there and runs normally.
         Assert.Equal("1", await client.ScalarAsync("select add_one()"));
-        Assert.Equal("off", await client.ScalarAsync(IsOld));
-        await UntilOldAsync(client);
+        Assert.Equal("off", await client.ScalarAsync(IsFollowerReadSql));
+        await WaitForFollowerReadAsync(client);
         await client.ExecuteAsync("begin");
         await client.ExecuteAsync("set transaction read only");
         Assert.Equal("on", await client.ScalarAsync("show default_transaction_use_follower_reads"));
@@ -47,9 +47,9 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
     }
 
     /// <summary>Reads after ever longer pauses, because each normal read shows the client newer data.</summary>
-    private static async Task UntilOldAsync(NpgsqlConnection client)
+    private static async Task WaitForFollowerReadAsync(NpgsqlConnection client)
     {
-        for (var pause = 3100; await client.ScalarAsync(IsOld) != "on"; pause += 200)
+        for (var pause = 3100; await client.ScalarAsync(IsFollowerReadSql) != "on"; pause += 200)
             await Task.Delay(pause, TestContext.Current.CancellationToken);
     }
 }

@@ -1,18 +1,18 @@
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Isolation;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// The generated isolation cases with the ways and effects that CockroachDB has, against its stand-in. Each client has
-/// a twin that is connected to the stand-in directly. The next client must see a new session.
+/// The generated isolation cases with the ways and effects that CockroachDB has, against its fake. Each client has
+/// a twin that is connected to the fake directly. The next client must see a new session.
 /// </summary>
 public sealed class GeneratedIsolationTests(PostgresFixture postgres)
 {
     private const int Cases = 8;
 
-    private static readonly string[] s_ways = (
+    private static readonly string[] s_vectors = (
         "statement set_config do_block do_block_with_function procedure sql_function plpgsql_function "
         + "function_in_function view trigger trigger_of_cascade column_default check_constraint row_policy copy_out "
         + "copy_in explain_analyze create_table_as with_query returning order_by"
@@ -23,7 +23,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         + "default_transaction_read_only bytea_output extra_float_digits hidden.tenant hidden.user_id"
     ).Split(' ');
 
-    private static readonly string s_look =
+    private static readonly string s_observeSql =
         string.Concat(
             from name in s_settings
             select $"select '{name} = ' || coalesce(pg_catalog.current_setting('{name}', true), '') union all "
@@ -38,7 +38,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
     public async Task Session_state_follows_its_client_and_reaches_no_other(string version)
     {
         var (pooled, direct) = await CreateShopsAsync();
-        using StandInCluster cluster = new(postgres.Port, new StandInOptions { Nodes = 1, Version = version });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 1, Version = version });
         PoolerConfig config = new();
         config.Databases["app"] = $"{cluster.Entry} dbname={pooled} pool_mode=transaction pool_size=1";
         config.Settings["query_wait_timeout"] = "10";
@@ -47,20 +47,26 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         using var observer = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         using var console = await RawClient.LogInAsync(pooler.Port, "pgbouncer", Users.Admin);
         using var twin = await RawClient.LogInAsync(cluster.Address, direct, Users.Trust);
-        var fresh = await twin.AskAsync(s_look);
+        var fresh = await twin.QueryAsync(s_observeSql);
         List<string> differences = [];
         Random random = new(cluster.Version.ListsTriggers ? 1 : 2);
-        var ways = s_ways.Where(name =>
+        var vectors = s_vectors.Where(name =>
             cluster.Version.ListsTriggers || name.Contains("trigger", StringComparison.Ordinal) || name == "copy_in"
         );
-        foreach (var way in ways.Select(name => Way.All.Single(way => way.Name == name)))
+        foreach (var vector in vectors.Select(name => LeakVector.All.Single(vector => vector.Name == name)))
         {
             for (var number = 0; number < Cases; number++)
             {
-                await using Twins actor = new(await RawClient.LogInAsync(pooler.Port, "app", Users.Trust), twin, _ =>
-                { });
-                if (await PlayAsync(random, way, actor, observer, console, fresh) is { Length: > 0 } difference)
-                    differences.Add($"{way}/{number}: {string.Join(" / ", actor.Story)}\n{difference}");
+                await using TwinClient actor = new(
+                    await RawClient.LogInAsync(pooler.Port, "app", Users.Trust),
+                    twin,
+                    _ => { }
+                );
+                if (
+                    await RunScenarioAsync(random, vector, actor, observer, console, fresh) is
+                    { Length: > 0 } difference
+                )
+                    differences.Add($"{vector}/{number}: {string.Join(" / ", actor.Trace)}\n{difference}");
             }
         }
 
@@ -69,50 +75,53 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
     }
 
     /// <summary>Returns the first difference; empty if there is none.</summary>
-    private static async Task<string> PlayAsync(
+    private static async Task<string> RunScenarioAsync(
         Random random,
-        Way way,
-        Twins actor,
+        LeakVector vector,
+        TwinClient actor,
         RawClient observer,
         RawClient console,
         List<string> fresh
     )
     {
-        Leaving[] possible = [.. Leaving.All.Where(leaving => Exists(way, leaving))];
-        var leaving = possible[random.Next(possible.Length)];
-        var sql = Spelling.Any(random, way.Sql(leaving, Leaving.All.IndexOf(leaving)));
-        foreach (var request in Telling.Any(random, way, leaving, [sql], isPostgres: false))
+        StateKind[] possible = [.. StateKind.All.Where(kind => IsSupported(vector, kind))];
+        var kind = possible[random.Next(possible.Length)];
+        var sql = SqlSpelling.Randomize(random, vector.Sql(kind, StateKind.All.IndexOf(kind)));
+        foreach (var request in SendMode.CreateRandom(random, vector, kind, [sql], isPostgres: false))
         {
-            if (await actor.TellAsync(request) is { Length: > 0 } answer)
-                return answer;
+            if (await actor.SendToBothAsync(request) is { Length: > 0 } response)
+                return response;
         }
 
         if (actor.Direct.IsInTransaction)
-            await actor.TellAsync(Request.Query("rollback"));
+            await actor.SendToBothAsync(Request.Query("rollback"));
 
         // A client with a cursor, or with a setting whose name dcp cannot read, keeps the only server.
-        var meanwhile = observer.AskAsync(s_look);
-        while (!meanwhile.IsCompleted && !await IsolationStage.IsPinnedAsync(console))
-            await Task.WhenAny(meanwhile, Task.Delay(5, TestContext.Current.CancellationToken));
+        var concurrentObservation = observer.QueryAsync(s_observeSql);
+        while (!concurrentObservation.IsCompleted && !await IsolationFixture.IsPinnedAsync(console))
+            await Task.WhenAny(concurrentObservation, Task.Delay(5, TestContext.Current.CancellationToken));
 
-        var own = await actor.TellAsync(Request.Query(s_look));
-        await actor.Pooled.LeaveAsync();
-        var seen = (await meanwhile).Concat(await observer.AskAsync(s_look)).Except(fresh).ToArray();
-        return seen.Length > 0 ? $"    another client sees: {string.Join(", ", seen)}" : own;
+        var actorDifference = await actor.SendToBothAsync(Request.Query(s_observeSql));
+        await actor.Pooled.TerminateAsync();
+        var actual = (await concurrentObservation)
+            .Concat(await observer.QueryAsync(s_observeSql))
+            .Except(fresh)
+            .ToArray();
+        return actual.Length > 0 ? $"    another client sees: {string.Join(", ", actual)}" : actorDifference;
     }
 
     /// <summary>CockroachDB's functions can only change settings. It has no channels and no session locks.</summary>
-    private static bool Exists(Way way, Leaving leaving) =>
-        leaving.Setting is { } name
+    private static bool IsSupported(LeakVector vector, StateKind kind) =>
+        kind.Setting is { } name
             ? s_settings.Contains(name)
-            : way == Way.Plain && leaving.Sql.Split(' ') is ["declare" or "prepare", ..] or [_, "all"];
+            : vector == LeakVector.Plain && kind.Sql.Split(' ') is ["declare" or "prepare", ..] or [_, "all"];
 
     /// <summary>Two equal databases.</summary>
     private async Task<(string Pooled, string Direct)> CreateShopsAsync()
     {
         var direct = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(direct, Users.Admin))
-            await admin.ExecuteAsync(Shop.Schema);
+            await admin.ExecuteAsync(ShopSchema.Schema);
 
         await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
             await admin.ExecuteAsync($"create database {direct}_pooled template {direct}");

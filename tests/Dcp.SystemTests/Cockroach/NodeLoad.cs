@@ -12,13 +12,13 @@ internal sealed class NodeLoad : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly Task[] _clients;
-    private long _done;
+    private long _completedCount;
 
     private NodeLoad(PoolerProcess pooler, int clients, string database) =>
         _clients = [.. Enumerable.Range(0, clients).Select(number => RunAsync(pooler, number, database))];
 
     /// <summary>Transactions that ended well.</summary>
-    internal long Done => Volatile.Read(ref _done);
+    internal long CompletedCount => Volatile.Read(ref _completedCount);
 
     /// <summary>SQLSTATE and text of each that did not.</summary>
     internal ConcurrentQueue<(string State, string Text)> Errors { get; } = new();
@@ -26,15 +26,15 @@ internal sealed class NodeLoad : IAsyncDisposable
     internal static async Task<NodeLoad> StartAsync(PoolerProcess pooler, int clients, string database = "app")
     {
         NodeLoad load = new(pooler, clients, database);
-        await load.PassAsync(clients * 10);
+        await load.WaitForTransactionsAsync(clients * 10);
         return load;
     }
 
     /// <summary>Waits until so many further transactions are done.</summary>
-    internal async Task PassAsync(long transactions)
+    internal async Task WaitForTransactionsAsync(long transactions)
     {
-        var until = Done + transactions;
-        while (Done < until && !TestContext.Current.CancellationToken.IsCancellationRequested)
+        var until = CompletedCount + transactions;
+        while (CompletedCount < until && !TestContext.Current.CancellationToken.IsCancellationRequested)
             await Task.Delay(20, TestContext.Current.CancellationToken);
     }
 
@@ -69,7 +69,7 @@ internal sealed class NodeLoad : IAsyncDisposable
                     await connection.ExecuteAsync("commit");
                 }
 
-                Interlocked.Increment(ref _done);
+                Interlocked.Increment(ref _completedCount);
             }
             catch (NpgsqlException error)
             {

@@ -1,34 +1,34 @@
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 using Npgsql;
 
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
-/// Cancel requests, resets and virtual clusters, with the stand-in for CockroachDB (which is not CockroachDB).
+/// Cancel requests, resets and virtual clusters, with the fake for CockroachDB (which is not CockroachDB).
 /// </summary>
 public sealed class SessionTests(PostgresFixture postgres)
 {
-    public static TheoryData<string> Versions { get; } = [.. StandInVersion.All];
+    public static TheoryData<string> Versions { get; } = [.. FakeVersion.All];
 
     [Fact]
     public async Task A_cancel_for_a_node_that_takes_no_connections_goes_by_another()
     {
-        StandInOptions options = new()
+        FakeClusterOptions options = new()
         {
             InitialWait = TimeSpan.Zero,
             ConnectionsTimeout = TimeSpan.FromSeconds(60),
             TransactionsTimeout = TimeSpan.FromSeconds(5),
         };
-        using StandInCluster cluster = new(postgres.Port, options);
-        await using var pooler = await DcpProcess.StartAsync(Config(cluster, "inter=300ms"));
+        using FakeCluster cluster = new(postgres.Port, options);
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, "inter=300ms"));
         await using var connection = await pooler.ConnectAsync();
         await connection.ExecuteAsync("begin");
         await using NpgsqlCommand sleep = new("select pg_sleep(60) as goes_by_another", connection);
         var sleeping = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
-        var node = await ActiveAsync(cluster);
+        var node = await FindActiveNodeAsync(cluster);
         await using var direct = await postgres.ConnectAsync();
-        await direct.UntilSleepingAsync("app", "goes_by_another");
+        await direct.WaitUntilSleepingAsync("app", "goes_by_another");
         _ = node.StopAsync();
         await pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN");
         sleep.Cancel();
@@ -41,15 +41,15 @@ public sealed class SessionTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_server_that_was_cancelled_is_given_to_nobody_else()
+    public async Task A_server_that_was_cancelled_is_not_reused()
     {
-        using StandInCluster cluster = new(postgres.Port, new StandInOptions { Nodes = 1 });
-        await using var pooler = await DcpProcess.StartAsync(Config(cluster, ""));
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 1 });
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, ""));
         await using var connection = await pooler.ConnectAsync();
         await using NpgsqlCommand sleep = new("select pg_sleep(60) as given_to_nobody", connection);
         var sleeping = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         await using var direct = await postgres.ConnectAsync();
-        await direct.UntilSleepingAsync("app", "given_to_nobody");
+        await direct.WaitUntilSleepingAsync("app", "given_to_nobody");
         sleep.Cancel();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
@@ -59,16 +59,16 @@ public sealed class SessionTests(PostgresFixture postgres)
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public async Task A_session_is_cleaned_without_DISCARD_ALL(string version)
+    public async Task A_session_is_reset_without_DISCARD_ALL(string version)
     {
-        StandInOptions options = new()
+        FakeClusterOptions options = new()
         {
             Nodes = 1,
             FailsDiscardAll = true,
             Version = version,
         };
-        using StandInCluster cluster = new(postgres.Port, options);
-        var config = Config(cluster, "pool_mode=session pool_size=1");
+        using FakeCluster cluster = new(postgres.Port, options);
+        var config = CreateConfig(cluster, "pool_mode=session pool_size=1");
         await using var pooler = await DcpProcess.StartAsync(config);
         string? pid;
         await using (var first = await pooler.ConnectAsync())
@@ -96,8 +96,8 @@ public sealed class SessionTests(PostgresFixture postgres)
     [MemberData(nameof(Versions))]
     public async Task Session_state_follows_its_client_from_node_to_node(string version)
     {
-        using StandInCluster cluster = new(postgres.Port, new StandInOptions { Version = version });
-        var config = Config(cluster, "pool_size=3 min_pool_size=3 transaction_state=follow");
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
+        var config = CreateConfig(cluster, "pool_size=3 min_pool_size=3 transaction_state=follow");
         config.Settings["server_round_robin"] = "1";
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var connection = await pooler.ConnectAsync();
@@ -130,9 +130,11 @@ public sealed class SessionTests(PostgresFixture postgres)
     [Fact]
     public async Task A_client_that_is_pinned_moves_with_its_session()
     {
-        StandInOptions options = new() { Nodes = 2, InitialWait = TimeSpan.FromSeconds(2) };
-        using StandInCluster cluster = new(postgres.Port, options);
-        await using var pooler = await DcpProcess.StartAsync(Config(cluster, "transaction_state=pin inter=300ms"));
+        FakeClusterOptions options = new() { Nodes = 2, InitialWait = TimeSpan.FromSeconds(2) };
+        using FakeCluster cluster = new(postgres.Port, options);
+        await using var pooler = await DcpProcess.StartAsync(
+            CreateConfig(cluster, "transaction_state=pin inter=300ms")
+        );
         await using var connection = await pooler.ConnectAsync();
         await using NpgsqlCommand prepared = new("select 40 + $1", connection);
         prepared.Parameters.Add(new NpgsqlParameter<int> { TypedValue = 2 });
@@ -141,7 +143,7 @@ public sealed class SessionTests(PostgresFixture postgres)
         await connection.ExecuteAsync("prepare mine as select 43");
         for (var round = 0; round < 2; round++)
         {
-            var node = await HolderAsync(cluster);
+            var node = await FindConnectedNodeAsync(cluster);
             await node.StopAsync(pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN"));
             Assert.Equal("77s", await connection.ScalarAsync("show statement_timeout"));
             Assert.Equal("43", await connection.ScalarAsync("execute mine"));
@@ -157,21 +159,21 @@ public sealed class SessionTests(PostgresFixture postgres)
     [Fact]
     public async Task A_session_that_cannot_move_stays_until_its_node_ends_it()
     {
-        StandInOptions options = new() { Nodes = 2, InitialWait = TimeSpan.Zero };
-        using StandInCluster cluster = new(postgres.Port, options);
-        await using var pooler = await DcpProcess.StartAsync(Config(cluster, "pool_mode=session inter=300ms"));
+        FakeClusterOptions options = new() { Nodes = 2, InitialWait = TimeSpan.Zero };
+        using FakeCluster cluster = new(postgres.Port, options);
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, "pool_mode=session inter=300ms"));
         await using var connection = await pooler.ConnectAsync();
         await connection.ExecuteAsync("set experimental_enable_temp_tables = on");
         await connection.ExecuteAsync("create temp table mine (a int)");
         var node = cluster.Nodes.First(node => node.Connections > 0);
-        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        var stopping = node.StopAsync(asked.Task);
+        TaskCompletionSource drainNoticed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var stopping = node.StopAsync(drainNoticed.Task);
         await pooler.WaitForLogAsync(
             "could not be moved off a server connection that is due to close: "
                 + "cannot serialize session with temporary schemas"
         );
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from mine"));
-        asked.SetResult();
+        drainNoticed.SetResult();
         await stopping;
         var error = await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"));
         Assert.Equal("57P01", error.SqlState);
@@ -180,7 +182,7 @@ public sealed class SessionTests(PostgresFixture postgres)
     [Fact]
     public async Task CockroachDB_is_recognized_without_a_flavor_by_its_parameters()
     {
-        using StandInCluster cluster = new(postgres.Port, new StandInOptions { Nodes = 1, FailsDiscardAll = true });
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Nodes = 1, FailsDiscardAll = true });
         PoolerConfig config = new();
         config.Databases["app"] = $"host={cluster.Hosts} port={cluster.Port} pool_mode=session pool_size=1";
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -200,7 +202,7 @@ public sealed class SessionTests(PostgresFixture postgres)
     {
         string one = await postgres.CreateDatabaseAsync(),
             other = await postgres.CreateDatabaseAsync();
-        StandInOptions options = new()
+        FakeClusterOptions options = new()
         {
             Nodes = 2,
             Tenants = new Dictionary<string, string>
@@ -210,28 +212,30 @@ public sealed class SessionTests(PostgresFixture postgres)
                 ["hidden"] = other,
             },
         };
-        using StandInCluster cluster = new(postgres.Port, options);
+        using FakeCluster cluster = new(postgres.Port, options);
         await using var pooler = await DcpProcess.StartAsync(
-            Config(cluster, "virtual_clusters='acme-1, acme-2' pool_size=2")
+            CreateConfig(cluster, "virtual_clusters='acme-1, acme-2' pool_size=2")
         );
 
-        Assert.Equal(one, await DatabaseOfAsync("--cluster=acme-1", "app"));
-        Assert.Equal(one, await DatabaseOfAsync("-c cluster=acme-1 -c TimeZone=UTC", "app"));
-        Assert.Equal(other, await DatabaseOfAsync(null, "acme-2.app"));
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => DatabaseOfAsync("--cluster=hidden", "app"));
-        Assert.Equal("3D000", refused.SqlState);
+        Assert.Equal(one, await GetDatabaseAsync("--cluster=acme-1", "app"));
+        Assert.Equal(one, await GetDatabaseAsync("-c cluster=acme-1 -c TimeZone=UTC", "app"));
+        Assert.Equal(other, await GetDatabaseAsync(null, "acme-2.app"));
+        var rejected = await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync("--cluster=hidden", "app"));
+        Assert.Equal("3D000", rejected.SqlState);
         var pools = (await pooler.ConsoleAsync("SHOW POOLS")).Output;
         Assert.Contains($"acme-1.app|{Users.Trust}|", pools, StringComparison.Ordinal);
         Assert.Contains($"acme-2.app|{Users.Trust}|", pools, StringComparison.Ordinal);
         Assert.DoesNotContain("hidden", pools, StringComparison.Ordinal);
 
-        async Task<string?> DatabaseOfAsync(string? written, string database)
+        async Task<string?> GetDatabaseAsync(string? written, string database)
         {
-            NpgsqlConnectionStringBuilder described = new(Connections.Describe(pooler.Port, database, Users.Trust))
+            NpgsqlConnectionStringBuilder connectionString = new(
+                Connections.GetConnectionString(pooler.Port, database, Users.Trust)
+            )
             {
                 Options = written,
             };
-            await using var source = new NpgsqlSlimDataSourceBuilder(described.ConnectionString)
+            await using var source = new NpgsqlSlimDataSourceBuilder(connectionString.ConnectionString)
                 .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
                 .Build();
             await using var connection = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
@@ -239,20 +243,20 @@ public sealed class SessionTests(PostgresFixture postgres)
         }
     }
 
-    private static PoolerConfig Config(StandInCluster cluster, string words)
+    private static PoolerConfig CreateConfig(FakeCluster cluster, string words)
     {
         PoolerConfig config = new();
         config.Databases["app"] = $"{cluster.Entry} {words}";
         return config;
     }
 
-    private static async Task<StandInNode> HolderAsync(StandInCluster cluster)
+    private static async Task<FakeNode> FindConnectedNodeAsync(FakeCluster cluster)
     {
-        await Progress.UntilAsync(() => cluster.Nodes.Any(node => node.Connections > 0));
+        await Progress.WaitUntilAsync(() => cluster.Nodes.Any(node => node.Connections > 0));
         return cluster.Nodes.First(node => node.Connections > 0);
     }
 
-    private static async Task<StandInNode> ActiveAsync(StandInCluster cluster)
+    private static async Task<FakeNode> FindActiveNodeAsync(FakeCluster cluster)
     {
         while (true)
         {

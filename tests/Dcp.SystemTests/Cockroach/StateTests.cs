@@ -1,10 +1,10 @@
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Isolation;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cockroach;
 
-/// <summary>Session state on one shared server of the stand-in for CockroachDB (which is not CockroachDB).</summary>
+/// <summary>Session state on one shared server of the fake for CockroachDB (which is not CockroachDB).</summary>
 public sealed class StateTests(PostgresFixture postgres)
 {
     private const string Tenant = "select coalesce(current_setting('app.tenant', true), '')";
@@ -28,11 +28,11 @@ public sealed class StateTests(PostgresFixture postgres)
     [InlineData("v26.3.0")]
     public async Task A_setting_of_a_function_stays_with_its_client(string version)
     {
-        using var cluster = Cluster(version);
+        using var cluster = CreateCluster(version);
         await using var pooler = await StartAsync(cluster);
         using var one = await LogInAsync(pooler);
         using var two = await LogInAsync(pooler);
-        await one.AskAsync("create function fresh() returns text language sql as $$ select set_tenant('fresh') $$");
+        await one.QueryAsync("create function fresh() returns text language sql as $$ select set_tenant('fresh') $$");
         (string, string)[] cases =
         [
             ("select set_tenant('acme')", "acme"),
@@ -42,27 +42,27 @@ public sealed class StateTests(PostgresFixture postgres)
         ];
         foreach (var (sql, tenant) in cases)
         {
-            await one.AskAsync(sql);
-            Assert.Equal([""], await two.AskAsync(Tenant));
-            Assert.Equal([tenant], await one.AskAsync(Tenant));
+            await one.QueryAsync(sql);
+            Assert.Equal([""], await two.QueryAsync(Tenant));
+            Assert.Equal([tenant], await one.QueryAsync(Tenant));
         }
 
-        Assert.Equal(["fresh"], await one.AskAsync("select fresh()"));
-        Assert.Equal([""], await two.AskAsync(Tenant));
+        Assert.Equal(["fresh"], await one.QueryAsync("select fresh()"));
+        Assert.Equal([""], await two.QueryAsync(Tenant));
         Assert.DoesNotContain("could not read", pooler.Log, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Built_in_functions_and_tables_without_triggers_need_no_question()
+    public async Task Built_in_functions_and_tables_without_triggers_need_no_probe()
     {
-        using var cluster = Cluster("v26.3.0");
+        using var cluster = CreateCluster("v26.3.0");
         await using var pooler = await StartAsync(cluster);
         using var client = await LogInAsync(pooler);
-        await client.AskAsync("select 1");
+        await client.QueryAsync("select 1");
         var before = cluster.Nodes[0].Metrics.Selects;
-        Assert.Empty(await client.AskAsync("insert into plain default values"));
-        Assert.Equal(["a"], await client.AskAsync("select lower('A') where now() is not null and random() < 2"));
-        await client.AskAsync("select 2");
+        Assert.Empty(await client.QueryAsync("insert into plain default values"));
+        Assert.Equal(["a"], await client.QueryAsync("select lower('A') where now() is not null and random() < 2"));
+        await client.QueryAsync("select 2");
         Assert.Equal(before + 2, cluster.Nodes[0].Metrics.Selects);
     }
 
@@ -75,10 +75,10 @@ public sealed class StateTests(PostgresFixture postgres)
         const string Show =
             "select current_setting('TimeZone') || ' ' || current_setting('statement_timeout') || ' ' "
             + "|| current_setting('default_transaction_read_only')";
-        using var cluster = Cluster("v25.4.2");
+        using var cluster = CreateCluster("v25.4.2");
         await using var pooler = await StartAsync(cluster);
         using var plain = await LogInAsync(pooler);
-        var defaults = await plain.AskAsync(Show);
+        var defaults = await plain.QueryAsync(Show);
         var sets =
             $"set time zone '{defaults[0].Split(' ')[0]}'; set statement_timeout = 0; "
             + "set default_transaction_read_only = off";
@@ -89,24 +89,24 @@ public sealed class StateTests(PostgresFixture postgres)
         );
 
         // One by one, in one text, and directly after a RESET.
-        string[][] tellings =
+        string[][] variants =
         [
             [.. sets.Split("; "), other],
             [$"{sets}; {other}"],
             [$"reset all; {sets}; {other}"],
         ];
-        foreach (var telling in tellings)
+        foreach (var requests in variants)
         {
-            foreach (var sql in telling)
-                await client.AskAsync(sql);
+            foreach (var sql in requests)
+                await client.QueryAsync(sql);
 
-            Assert.Equal(defaults, await client.AskAsync(Show));
-            Assert.Equal(defaults, await plain.AskAsync(Show));
-            Assert.Equal(defaults, await client.AskAsync(Show));
-            await client.AskAsync($"reset timezone; reset statement_timeout; {other}");
-            await client.AskAsync("reset default_transaction_read_only");
-            Assert.Equal(defaults, await plain.AskAsync(Show));
-            Assert.Equal(["Europe/Berlin 5s on"], await client.AskAsync(Show));
+            Assert.Equal(defaults, await client.QueryAsync(Show));
+            Assert.Equal(defaults, await plain.QueryAsync(Show));
+            Assert.Equal(defaults, await client.QueryAsync(Show));
+            await client.QueryAsync($"reset timezone; reset statement_timeout; {other}");
+            await client.QueryAsync("reset default_transaction_read_only");
+            Assert.Equal(defaults, await plain.QueryAsync(Show));
+            Assert.Equal(["Europe/Berlin 5s on"], await client.QueryAsync(Show));
         }
     }
 
@@ -116,32 +116,32 @@ public sealed class StateTests(PostgresFixture postgres)
     [InlineData("reset all; begin|select 1 / 0|commit")]
     public async Task A_startup_value_returns_after_a_RESET_in_code_or_in_a_failed_transaction(string statements)
     {
-        using var cluster = Cluster("v26.3.0");
+        using var cluster = CreateCluster("v26.3.0");
         await using var pooler = await StartAsync(cluster);
         using var client = await LogInAsync(pooler, KeyValuePair.Create("application_name", "shop"));
         foreach (var sql in statements.Split('|'))
-            await client.AskAsync(sql);
+            await client.QueryAsync(sql);
 
         Assert.Equal("shop", client.Parameters["application_name"]);
-        Assert.Equal(["shop"], await client.AskAsync("select current_setting('application_name')"));
+        Assert.Equal(["shop"], await client.QueryAsync("select current_setting('application_name')"));
     }
 
     /// <summary>The node refuses pg_locks, and lists a setting with another spelling of its default.</summary>
     [Theory]
     [InlineData("follow")]
     [InlineData("pin")]
-    public async Task A_client_that_has_left_nothing_gives_its_server_back(string mode)
+    public async Task A_client_without_session_state_releases_its_server(string mode)
     {
-        using var cluster = Cluster("v26.3.0");
+        using var cluster = CreateCluster("v26.3.0");
         await using var pooler = await StartAsync(cluster, $"transaction_state={mode}");
         using var one = await LogInAsync(pooler);
         using var two = await LogInAsync(pooler);
-        var server = await two.AskAsync("select pg_backend_pid()");
+        var server = await two.QueryAsync("select pg_backend_pid()");
         foreach (var sql in (string[])["discard all", "do $$ begin execute reverse('1 tceles'); end $$"])
         {
-            Assert.Empty(await one.AskAsync(sql));
-            Assert.Equal(server, await two.AskAsync("select pg_backend_pid()"));
-            Assert.Equal(server, await one.AskAsync("select pg_backend_pid()"));
+            Assert.Empty(await one.QueryAsync(sql));
+            Assert.Equal(server, await two.QueryAsync("select pg_backend_pid()"));
+            Assert.Equal(server, await one.QueryAsync("select pg_backend_pid()"));
         }
 
         Assert.DoesNotContain("rejected", pooler.Log, StringComparison.Ordinal);
@@ -152,19 +152,19 @@ public sealed class StateTests(PostgresFixture postgres)
     [InlineData("options", "-c results_buffer_size=32768")]
     public async Task A_login_may_ask_for_the_size_of_the_results_buffer(string name, string value)
     {
-        using var cluster = Cluster("v25.4.2");
+        using var cluster = CreateCluster("v25.4.2");
         await using var pooler = await StartAsync(cluster);
         using var client = await LogInAsync(pooler, KeyValuePair.Create(name, value));
-        Assert.Equal(["1"], await client.AskAsync("select 1"));
+        Assert.Equal(["1"], await client.QueryAsync("select 1"));
     }
 
     private static Task<RawClient> LogInAsync(PoolerProcess pooler, params KeyValuePair<string, string>[] startup) =>
         RawClient.LogInAsync(pooler.Port, "app", Users.Trust, startup);
 
-    private StandInCluster Cluster(string version) =>
-        new(postgres.Port, new StandInOptions { Nodes = 1, Version = version });
+    private FakeCluster CreateCluster(string version) =>
+        new(postgres.Port, new FakeClusterOptions { Nodes = 1, Version = version });
 
-    private async Task<PoolerProcess> StartAsync(StandInCluster cluster, string words = "")
+    private async Task<PoolerProcess> StartAsync(FakeCluster cluster, string words = "")
     {
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))

@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Text.Json;
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>
 /// The train workload under SERIALIZABLE, whose transactions collide, with and without retry_transactions: what its
-/// clients have to retry themselves. The conflicts are PostgreSQL's own, behind the stand-in, which is not CockroachDB.
-/// Prints figures; asserts only that the data is whole:
+/// clients have to retry themselves. The conflicts are PostgreSQL's own, behind the fake, which is not CockroachDB.
+/// Prints stats; asserts only that the data is whole:
 /// <c>-class Dcp.SystemTests.Cockroach.TrainMeasurement -showLiveOutput</c>.
 /// </summary>
 [Trait("Category", "Slow")]
@@ -20,7 +20,7 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
     public async Task Retries_of_clients_with_and_without_those_of_the_pooler()
     {
         await using var postgres = await PostgresServer.StartAsync();
-        using StandInCluster cluster = new(postgres.Port);
+        using FakeCluster cluster = new(postgres.Port);
         var direct = $"postgresql://{Users.Admin}@127.0.0.1:{postgres.Port}/app";
         for (var round = 1; round <= Rounds; round++)
         {
@@ -29,15 +29,15 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                 PoolerConfig config = new();
                 config.Databases["app"] = $"{cluster.Entry} retry_transactions={retries} pool_size=24";
                 await using var pooler = await DcpProcess.StartAsync(config);
-                var through = $"postgresql://{Users.Admin}@127.0.0.1:{pooler.Port}/app";
+                var pooled = $"postgresql://{Users.Admin}@127.0.0.1:{pooler.Port}/app";
                 await RunAsync("init", "train-jsonb", "--uri", direct, "--events", "2000", "--fresh");
-                // A worker that ends badly leaves its figures up to then.
+                // A worker that ends badly leaves its stats up to then.
                 var run = await DcpProcess.RunAsync([
                     "workload",
                     "run",
                     "train-jsonb",
                     "--uri",
-                    through,
+                    pooled,
                     "-c",
                     "24",
                     "-d",
@@ -48,11 +48,11 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                     "{\"delay\":0}",
                 ]);
                 await RunAsync("verify", "train-jsonb", "--uri", direct);
-                var shown = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
+                var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
                 output.WriteLine(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"round {round}, retry_transactions={retries}: exit {run.ExitCode}, {Figures(run.Output)}; SHOW RETRIES: {shown}"
+                        $"round {round}, retry_transactions={retries}: exit {run.ExitCode}, {FormatStats(run.Output)}; SHOW RETRIES: {retryStats}"
                     )
                 );
             }
@@ -83,15 +83,17 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                     $"host=127.0.0.1 port={postgres.Port} retry_transactions={retries} pool_size=16 connect_query='set default_transaction_isolation to serializable'";
                 await using var pooler = await DcpProcess.StartAsync(config);
                 string[] load = ["-n", "-c", "16", "-T", "8", "-f", script, pooler.Conninfo("app", Users.Admin)];
-                var said = (await Tool.RunAsync("pgbench", load)).EnsureSuccess().Output;
-                var lines = said.Split('\n')
+                var text = (await Tool.RunAsync("pgbench", load)).EnsureSuccess().Output;
+                var lines = text.Split('\n')
                     .Where(line =>
                         line.Contains("processed", StringComparison.Ordinal)
                         || line.Contains("failed", StringComparison.Ordinal)
                         || line.StartsWith("tps", StringComparison.Ordinal)
                     );
-                var shown = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
-                output.WriteLine($"round {round}, retry_transactions={retries}: {string.Join("; ", lines)}; {shown}");
+                var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
+                output.WriteLine(
+                    $"round {round}, retry_transactions={retries}: {string.Join("; ", lines)}; {retryStats}"
+                );
             }
         }
 
@@ -103,7 +105,7 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
     private static async Task<ToolResult> RunAsync(params string[] arguments) =>
         (await DcpProcess.RunAsync(["workload", .. arguments])).EnsureSuccess();
 
-    private static string Figures(string json)
+    private static string FormatStats(string json)
     {
         using var document = JsonDocument.Parse(json);
         var run = document.RootElement;

@@ -21,11 +21,11 @@ internal sealed class DemoRun : IAsyncDisposable
     }
 
     /// <summary>The directory of <c>--out</c>.</summary>
-    public string Out => Path.Combine(_root, "out");
+    public string OutputPath => Path.Combine(_root, "out");
 
     public string Output => _output.ToString();
 
-    private string Temporary => Path.Combine(_root, "tmp");
+    private string TempPath => Path.Combine(_root, "tmp");
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -89,7 +89,7 @@ internal sealed class DemoRun : IAsyncDisposable
         var start = Stopwatch.GetTimestamp();
         while (true)
         {
-            string[] left = [.. Processes(), .. Directory.EnumerateFileSystemEntries(Temporary)];
+            string[] left = [.. ListProcesses(), .. Directory.EnumerateFileSystemEntries(TempPath)];
             if (left.Length == 0)
                 return;
             Assert.True(
@@ -109,13 +109,13 @@ internal sealed class DemoRun : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private IEnumerable<string> Processes()
+    private IEnumerable<string> ListProcesses()
     {
         foreach (var directory in Directory.EnumerateDirectories("/proc"))
         {
             if (
                 int.TryParse(Path.GetFileName(directory), out var pid)
-                && Read(pid, "environ").Contains(Temporary, StringComparison.Ordinal)
+                && Read(pid, "environ").Contains(TempPath, StringComparison.Ordinal)
             )
                 yield return $"process {pid} ({Read(pid, "cmdline").Replace('\0', ' ')})";
         }

@@ -52,13 +52,13 @@ public sealed class DemoTests
             }
         )
             Assert.Contains(expected, demo.Output, StringComparison.Ordinal);
-        var direct = RunResultFile.Read(RunResultFile.PathFor(demo.Out, "flights.direct.r1"));
-        var managed = RunResultFile.Read(RunResultFile.PathFor(demo.Out, "flights.managed.r1"));
+        var direct = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.direct.r1"));
+        var managed = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.managed.r1"));
         Assert.All([direct, managed], run =>
         {
             Assert.Null(run.Partial);
             Assert.Empty(run.Errors);
-            Assert.Equal(2400, RunFigures.Cycle(run)!.Count);
+            Assert.Equal(2400, RunMetrics.Cycle(run)!.Count);
             Assert.NotEmpty(run.Samples);
             Assert.DoesNotContain(run.Options.Values, value =>
                 value.Contains("postgresql://", StringComparison.Ordinal)
@@ -68,15 +68,15 @@ public sealed class DemoTests
         Assert.NotNull(managed.PoolWait);
         Assert.True(managed.PoolWait.Assignments > 0, $"{managed.PoolWait}");
         Assert.Equal((24, 24), (direct.Connect.Count, managed.Connect.Count));
-        Assert.True(RunFigures.Highest(managed, MetricTable.OpenSessions) <= 4, "the pool is larger than it may be");
+        Assert.True(RunMetrics.Peak(managed, MetricTable.OpenSessions) <= 4, "the pool is larger than it may be");
         var page = await File.ReadAllTextAsync(
-            Path.Combine(demo.Out, "report.html"),
+            Path.Combine(demo.OutputPath, "report.html"),
             TestContext.Current.CancellationToken
         );
         Assert.Contains("24 connections, without a pooler and through dcp", page, StringComparison.Ordinal);
-        var curve = RunResultFile.Read(RunResultFile.PathFor(demo.Out, "flights.clients.managed.r1"));
+        var curve = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.clients.managed.r1"));
         Assert.Equal([2], curve.Levels.Select(level => level.Connections));
-        Assert.Equal(9, Directory.GetFiles(demo.Out, "*.run.json").Length);
+        Assert.Equal(9, Directory.GetFiles(demo.OutputPath, "*.run.json").Length);
         await demo.AssertNothingLeftAsync();
     }
 
@@ -94,7 +94,7 @@ public sealed class DemoTests
 
         Assert.Equal(expected, exitCode);
         Assert.Contains("interrupted", error, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(demo.Out));
+        Assert.False(Directory.Exists(demo.OutputPath));
         await demo.AssertNothingLeftAsync();
     }
 
@@ -123,7 +123,7 @@ public sealed class DemoTests
     }
 
     [Fact]
-    public async Task Without_a_cockroach_the_demo_says_how_to_get_by()
+    public async Task Without_cockroach_the_demo_suggests_an_alternative()
     {
         Assert.SkipWhen(PostgresPrograms.FindOnPath("cockroach") is not null, "there is one on this machine");
         await using var demo = await DemoRun.StartAsync("--database", "cockroach");

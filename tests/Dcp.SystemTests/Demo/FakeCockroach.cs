@@ -116,7 +116,7 @@ internal sealed class FakeCockroach : IDisposable
     public string Calls => File.ReadAllText(Path.Combine(_home, "calls"));
 
     /// <summary>No node starts any more.</summary>
-    public void Break() => File.WriteAllText(Path.Combine(_home, "broken"), "");
+    public void FailNodeStarts() => File.WriteAllText(Path.Combine(_home, "broken"), "");
 
     public void SetTarget(int port)
     {

@@ -4,8 +4,8 @@ namespace Dcp.SystemTests.Demo;
 
 public sealed class GuardedProcessTests
 {
-    private static readonly TimeSpan Short = TimeSpan.FromSeconds(0.3);
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(0.3);
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(30);
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -13,8 +13,8 @@ public sealed class GuardedProcessTests
     public async Task A_process_that_ignores_the_signal_is_killed_after_its_limit()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        var process = await Start(directory, Short, "trap '' TERM; echo ready; while :; do sleep 0.1; done");
-        await Ready(directory);
+        var process = await Start(directory, ShortTimeout, "trap '' TERM; echo ready; while :; do sleep 0.1; done");
+        await WaitUntilReadyAsync(directory);
 
         await process.DisposeAsync();
 
@@ -23,10 +23,10 @@ public sealed class GuardedProcessTests
     }
 
     [Fact]
-    public async Task A_process_that_ends_by_itself_badly_gives_the_end_of_its_log()
+    public async Task A_process_that_fails_reports_the_end_of_its_log()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        await using var process = await Start(directory, Long, "echo it was the butler; exit 7");
+        await using var process = await Start(directory, LongTimeout, "echo it was the butler; exit 7");
 
         var log = await process.WaitForExitAsync(Cancellation);
 
@@ -36,10 +36,10 @@ public sealed class GuardedProcessTests
     }
 
     [Fact]
-    public async Task A_process_that_ends_well_says_nothing()
+    public async Task A_process_that_succeeds_reports_no_error()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        await using var process = await Start(directory, Long, "echo all is well");
+        await using var process = await Start(directory, LongTimeout, "echo all is well");
 
         Assert.Equal("", await process.WaitForExitAsync(Cancellation));
     }
@@ -48,18 +48,18 @@ public sealed class GuardedProcessTests
     public async Task The_signal_that_was_asked_for_reaches_the_process()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
-        var witness = Path.GetTempFileName();
+        var markerFile = Path.GetTempFileName();
         var process = await Start(
             directory,
-            Long,
-            $"trap 'echo stopped >{witness}; exit 0' TERM; echo ready; while :; do sleep 0.1; done"
+            LongTimeout,
+            $"trap 'echo stopped >{markerFile}; exit 0' TERM; echo ready; while :; do sleep 0.1; done"
         );
-        await Ready(directory);
+        await WaitUntilReadyAsync(directory);
 
         await process.DisposeAsync();
 
-        Assert.Equal("stopped", File.ReadAllText(witness).Trim());
-        File.Delete(witness);
+        Assert.Equal("stopped", File.ReadAllText(markerFile).Trim());
+        File.Delete(markerFile);
     }
 
     [Fact]
@@ -68,10 +68,10 @@ public sealed class GuardedProcessTests
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
         await using var process = await Start(
             directory,
-            Long,
+            LongTimeout,
             "grep SigIgn /proc/self/status; echo ready; while :; do sleep 0.1; done"
         );
-        await Ready(directory);
+        await WaitUntilReadyAsync(directory);
 
         var mask = (await File.ReadAllLinesAsync(Path.Combine(directory, "log"), Cancellation))[0].Split('\t')[1];
 
@@ -79,7 +79,7 @@ public sealed class GuardedProcessTests
         Assert.Equal(0, Convert.ToInt64(mask, 16) & 0x4007);
     }
 
-    private static async Task Ready(string directory)
+    private static async Task WaitUntilReadyAsync(string directory)
     {
         var log = Path.Combine(directory, "log");
         while (

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Demo;
 
 /// <summary>The report in a real browser, the distribution's Chromium.</summary>
 [Trait("Category", "Tools")]
-public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBrowser>, IAsyncLifetime
+public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IAsyncLifetime
 {
     // A line through samples, a bar, or a point; axes and ticks are none of these: they have no colour of their own.
     private const string DrawnCharts = """
@@ -32,7 +32,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
         """;
 
     // A chart that is higher than its reserved space covers the text below it.
-    private const string ChartsBeyondTheirPlace = """
+    private const string OverflowingCharts = """
         () => [...document.querySelectorAll('.chart[id]')]
             .filter(chart => (chart.querySelector('svg')?.getBoundingClientRect().height ?? 0) > chart.clientHeight + 1)
             .map(chart => chart.id)
@@ -40,7 +40,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-page-").FullName;
     private readonly List<string> _requests = [];
-    private readonly List<string> _complaints = [];
+    private readonly List<string> _errors = [];
     private IPage? _page;
 
     private IPage Page => _page ?? throw new InvalidOperationException("Not open yet.");
@@ -49,11 +49,11 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
     {
         _page = await browser.OpenAsync();
         _page.Request += (_, e) => _requests.Add(e.Request.Url);
-        _page.PageError += (_, e) => _complaints.Add(e.Message);
+        _page.PageError += (_, e) => _errors.Add(e.Message);
         _page.Console += (_, e) =>
         {
             if (e.Message.Type is ConsoleType.Error or ConsoleType.Warning)
-                _complaints.Add(e.Message.Text);
+                _errors.Add(e.Message.Text);
         };
     }
 
@@ -68,16 +68,16 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
     [InlineData(1280, "light")]
     [InlineData(1280, "dark")]
     [InlineData(390, "light")]
-    public async Task Charts_are_drawn_without_a_complaint_and_without_asking_any_host(int width, string scheme)
+    public async Task Charts_are_drawn_without_errors_or_network_requests(int width, string scheme)
     {
         await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], width, scheme);
 
         await AssertDrawnAsync(51);
         Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ClippedLabels));
-        var paper = await Page.EvaluateExpressionAsync<string>(
+        var background = await Page.EvaluateExpressionAsync<string>(
             "getComputedStyle(document.documentElement).backgroundColor"
         );
-        Assert.Equal(scheme == "dark" ? "rgb(21, 24, 28)" : "rgb(255, 255, 255)", paper);
+        Assert.Equal(scheme == "dark" ? "rgb(21, 24, 28)" : "rgb(255, 255, 255)", background);
         var overflow = await Page.EvaluateExpressionAsync<int>(
             "document.documentElement.scrollWidth - document.documentElement.clientWidth"
         );
@@ -85,7 +85,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
     }
 
     [Fact]
-    public async Task Closed_it_fits_on_two_screens_and_a_link_opens_its_section()
+    public async Task The_collapsed_report_fits_two_screens_and_a_link_opens_its_section()
     {
         await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], 1280, "light");
         await Page.ClickAsync(".contents button");
@@ -93,7 +93,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
         Assert.InRange(await Page.EvaluateExpressionAsync<int>("document.documentElement.scrollHeight"), 500, 2000);
         await Page.EvaluateExpressionAsync("document.querySelector('.contents a').click()");
         Assert.Equal(1, await Page.EvaluateExpressionAsync<int>("document.querySelectorAll('.section[open]').length"));
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
     }
 
     [Fact]
-    public async Task On_paper_it_is_light_and_within_the_page()
+    public async Task The_printed_report_is_light_and_fits_the_page()
     {
         await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], 1280, "dark");
 
@@ -144,7 +144,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
         await Page.SetViewportAsync(new ViewPortOptions { Width = 690, Height = 1000 });
         await Page.EvaluateExpressionAsync("dispatchEvent(new Event('beforeprint'))");
         await Page.EmulateMediaTypeAsync(PuppeteerSharp.Media.MediaType.Print);
-        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ChartsBeyondTheirPlace));
+        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(OverflowingCharts));
         Assert.Equal(
             "rgb(255, 255, 255)",
             await Page.EvaluateExpressionAsync<string>("getComputedStyle(document.documentElement).backgroundColor")
@@ -153,7 +153,7 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
             "document.documentElement.scrollWidth - document.documentElement.clientWidth"
         );
         Assert.True(overflow <= 0, $"the page is {overflow} pixels wider than the paper");
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     private async Task OpenAsync(IReadOnlyList<RunResult> runs, int width, string scheme)
@@ -168,18 +168,18 @@ public sealed class ReportPageTests(PageBrowser browser) : IClassFixture<PageBro
         await Page.ClickAsync(".contents button");
         await Page.WaitForFunctionAsync(
             "() => [...document.querySelectorAll('.chart[id]')].every(one => one.firstChild)",
-            PageBrowser.Patience
+            BrowserFixture.WaitOptions
         );
     }
 
     private async Task AssertDrawnAsync(int expected)
     {
-        var charts = await Page.EvaluateFunctionAsync<Drawn[]>(DrawnCharts);
+        var charts = await Page.EvaluateFunctionAsync<DrawnChart[]>(DrawnCharts);
         Assert.All(charts, chart => Assert.True(chart.Lines > 0 && chart.Width > 100, $"{chart.Id} shows nothing"));
         Assert.Equal(expected, charts.Length);
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
         Assert.All(_requests, url => Assert.Matches("^(file|data):", url));
     }
 
-    private sealed record Drawn(string Id, int Lines, double Width);
+    private sealed record DrawnChart(string Id, int Lines, double Width);
 }

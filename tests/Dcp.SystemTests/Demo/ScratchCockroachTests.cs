@@ -68,10 +68,10 @@ public sealed class ScratchCockroachTests
     }
 
     [Fact]
-    public async Task A_node_that_does_not_start_gives_its_last_words()
+    public async Task A_node_that_does_not_start_reports_the_end_of_its_log()
     {
         using FakeCockroach program = new();
-        program.Break();
+        program.FailNodeStarts();
 
         var error = await Assert.ThrowsAsync<DatabaseUnavailableException>(() =>
             ScratchCockroach.StartAsync(program.Program, Cancellation)
@@ -81,7 +81,7 @@ public sealed class ScratchCockroachTests
     }
 
     [Fact]
-    public async Task A_file_that_is_not_executable_is_refused()
+    public async Task A_file_that_is_not_executable_is_rejected()
     {
         var file = Path.GetTempFileName();
 
@@ -128,9 +128,9 @@ public sealed class ScratchCockroachTests
         Assert.Contains("CockroachDB v25.2.1, 3 nodes", demo.Output, StringComparison.Ordinal);
         Assert.All(["flights.direct.r1", "flights.managed.r1"], name =>
         {
-            var run = RunResultFile.Read(RunResultFile.PathFor(demo.Out, name));
+            var run = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, name));
             Assert.Empty(run.Errors);
-            Assert.Equal(96, RunFigures.Cycle(run)!.Count);
+            Assert.Equal(96, RunMetrics.Cycle(run)!.Count);
             Assert.Contains("--database cockroach", run.Options["command"], StringComparison.Ordinal);
             Assert.DoesNotContain("password", run.Uri, StringComparison.Ordinal);
         });

@@ -35,8 +35,8 @@ public sealed class ScratchPostgresTests
     [Fact]
     public async Task A_machine_without_PostgreSQL_gets_one_of_its_own()
     {
-        using OpenDirectory folder = new();
-        var programs = await OwnPostgres.FetchAsync(folder["postgresql"], Cancellation);
+        using SharedTempDirectory folder = new();
+        var programs = await PostgresDownloader.DownloadAsync(folder["postgresql"], Cancellation);
 
         await using var postgres = await ScratchPostgres.StartAsync(
             new() { ProgramDirectory = programs },
@@ -61,7 +61,7 @@ public sealed class ScratchPostgresTests
     }
 
     [Fact]
-    public async Task A_setting_that_postgres_refuses_is_reported_with_its_own_words()
+    public async Task A_setting_that_postgres_rejects_is_reported_with_its_own_words()
     {
         ScratchPostgresOptions options = new()
         {
@@ -76,7 +76,7 @@ public sealed class ScratchPostgresTests
     }
 
     [Fact]
-    public async Task A_wrong_password_is_refused()
+    public async Task A_wrong_password_is_rejected()
     {
         await using var postgres = await ScratchPostgres.StartAsync(new(), Cancellation);
         NpgsqlConnectionStringBuilder login = new(ConnectionString(postgres)) { Password = "wrong" };

@@ -9,15 +9,15 @@ using Dcp.Wire;
 namespace Dcp.SystemTests.Differential;
 
 /// <summary>
-/// A client that returns every message as a line of text. It blocks, because waking a thread for each answer would take
-/// longer than the database needs for it.
+/// A client that returns every message as a line of text. It blocks, because waking a thread for each response would
+/// take longer than the database needs for it.
 /// </summary>
 internal sealed partial class BlockingClient : IDisposable
 {
-    /// <summary>The last line of an answer that did not end in time.</summary>
-    internal const string NoAnswer = "no answer";
+    /// <summary>The last line of a response that did not end in time.</summary>
+    internal const string NoResponse = "no answer";
 
-    private const int LongestMessage = 1024 * 1024;
+    private const int MaxMessageLength = 1024 * 1024;
 
     private static readonly byte[] s_emptyQuery = Pipeline.Query("").ToBytes();
 
@@ -27,7 +27,7 @@ internal sealed partial class BlockingClient : IDisposable
         ReceiveTimeout = 20_000,
     };
 
-    private readonly MessageAssembler _assembler = new(LongestMessage);
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly byte[] _buffer = new byte[8 * 1024];
     private ReadOnlyMemory<byte> _unread;
 
@@ -46,11 +46,11 @@ internal sealed partial class BlockingClient : IDisposable
             [new("user", user), new("database", database), .. startup]
         );
         Send(packet.WrittenSpan);
-        Greeting = Receive(1);
+        LoginResponse = Receive(1);
     }
 
-    /// <summary>The answer to the login.</summary>
-    internal List<string> Greeting { get; }
+    /// <summary>The response to the login.</summary>
+    internal List<string> LoginResponse { get; }
 
     /// <summary>The latest values of the reported parameters, without those that describe the pooler.</summary>
     internal SortedDictionary<string, string> Parameters { get; } = new(StringComparer.Ordinal);
@@ -65,9 +65,9 @@ internal sealed partial class BlockingClient : IDisposable
     internal List<string> Execute(string sql)
     {
         Send(Pipeline.Query(sql).ToBytes());
-        var answer = Receive(1);
-        Assert.True(IsOpen && !answer.Exists(line => line[0] == 'E'), $"{sql}: {string.Join('\n', answer)}");
-        return answer;
+        var response = Receive(1);
+        Assert.True(IsOpen && !response.Exists(line => line[0] == 'E'), $"{sql}: {string.Join('\n', response)}");
+        return response;
     }
 
     internal void Send(ReadOnlySpan<byte> bytes)
@@ -77,16 +77,16 @@ internal sealed partial class BlockingClient : IDisposable
     }
 
     /// <summary>Reads up to a number of ReadyForQuery messages.</summary>
-    internal List<string> Receive(int answers)
+    internal List<string> Receive(int responses)
     {
         List<string> lines = [];
-        while (answers > 0 && ReceiveOne(lines) is { } code)
-            answers -= code == BackendCode.ReadyForQuery ? 1 : 0;
+        while (responses > 0 && ReceiveOne(lines) is { } code)
+            responses -= code == BackendCode.ReadyForQuery ? 1 : 0;
 
         return lines;
     }
 
-    /// <summary>Reads all that is outstanding. The answer to an empty query marks its end.</summary>
+    /// <summary>Reads all that is outstanding. The response to an empty query marks its end.</summary>
     internal List<string> ReceiveAll()
     {
         Send(s_emptyQuery);
@@ -121,7 +121,7 @@ internal sealed partial class BlockingClient : IDisposable
                 var length = _socket.Receive(_buffer, SocketFlags.None, out var error);
                 if (length <= 0)
                 {
-                    lines.Add(error is SocketError.TimedOut or SocketError.WouldBlock ? NoAnswer : "disconnected");
+                    lines.Add(error is SocketError.TimedOut or SocketError.WouldBlock ? NoResponse : "disconnected");
                     IsOpen = false;
                     return null;
                 }
@@ -135,14 +135,14 @@ internal sealed partial class BlockingClient : IDisposable
                 continue;
 
             Assert.Equal(AssembleResult.Message, result);
-            if (Note((BackendCode)type, body) is { } line)
+            if (HandleMessage((BackendCode)type, body) is { } line)
                 lines.Add(line);
 
             return (BackendCode)type;
         }
     }
 
-    private string? Note(BackendCode code, ReadOnlySpan<byte> body)
+    private string? HandleMessage(BackendCode code, ReadOnlySpan<byte> body)
     {
         switch (code)
         {
@@ -163,16 +163,16 @@ internal sealed partial class BlockingClient : IDisposable
                 var fields = Encoding.Latin1.GetString(body).TrimEnd('\n').Split('\t');
                 return $"d |{string.Join('|', fields.Select(field => field == @"\N" ? "NULL" : field))}|";
             case BackendCode.ErrorResponse or BackendCode.NoticeResponse:
-                return Context().Replace(HeardText.Of(code, body), "");
+                return ContextRegex().Replace(ResponseText.Format(code, body), "");
             case BackendCode.ReadyForQuery:
                 IsInTransaction = body[0] != (byte)TransactionStatus.Idle;
                 break;
         }
 
-        return HeardText.Of(code, body);
+        return ResponseText.Format(code, body);
     }
 
     /// <summary>An error's context names a function as it was spelled when the server connection compiled it.</summary>
     [GeneratedRegex(@"\|W[^|]*")]
-    private static partial Regex Context();
+    private static partial Regex ContextRegex();
 }

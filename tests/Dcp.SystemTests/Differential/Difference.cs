@@ -1,33 +1,33 @@
 namespace Dcp.SystemTests.Differential;
 
-/// <summary>The first answer of a sequence that dcp and the database disagree on.</summary>
+/// <summary>The first response of a sequence that dcp and the database disagree on.</summary>
 /// <param name="Steps">All steps up to the one that got these answers.</param>
-internal sealed record Difference(Step[] Steps, string Look, List<string> Expected, List<string> Seen)
+internal sealed record Difference(Step[] Steps, string StateQuery, List<string> Expected, List<string> Actual)
 {
     private const int MessagesShown = 3;
 
     /// <summary>The types or SQLSTATEs of the first messages that differ. One fault rarely has several kinds.</summary>
-    internal string Kind => $"{KindOf(Expected)} / {KindOf(Seen)}";
+    internal string Kind => $"{GetKind(Expected)} / {GetKind(Actual)}";
 
-    private int Equal => Expected.Zip(Seen).TakeWhile(pair => pair.First == pair.Second).Count();
+    private int EqualPrefixLength => Expected.Zip(Actual).TakeWhile(pair => pair.First == pair.Second).Count();
 
     public override string ToString()
     {
         var steps = string.Join('\n', Steps.AsEnumerable());
-        var look = steps.Contains(Look, StringComparison.Ordinal) ? $"\n  LOOK:        {Look}" : "";
-        return steps.Replace(Look, "LOOK", StringComparison.Ordinal)
-            + $"{look}\n  directly:    {Rest(Expected)}\n  through dcp: {Rest(Seen)}";
+        var stateQuery = steps.Contains(StateQuery, StringComparison.Ordinal) ? $"\n  LOOK:        {StateQuery}" : "";
+        return steps.Replace(StateQuery, "LOOK", StringComparison.Ordinal)
+            + $"{stateQuery}\n  directly:    {FormatRemainder(Expected)}\n  through dcp: {FormatRemainder(Actual)}";
     }
 
-    private string KindOf(List<string> answer) =>
-        answer.ElementAtOrDefault(Equal) switch
+    private string GetKind(List<string> response) =>
+        response.ElementAtOrDefault(EqualPrefixLength) switch
         {
             null => "nothing",
             ['E' or 'N', ..] line => Array.Find(line.Split('|'), field => field is ['C', ..]) ?? line,
             var line => line.Split(' ')[0],
         };
 
-    private string Rest(List<string> answer) =>
-        (Equal > 0 ? $"({Equal} equal messages) " : "")
-        + string.Join("  ·  ", answer.Skip(Equal).Take(MessagesShown).Select(Text.Printable));
+    private string FormatRemainder(List<string> response) =>
+        (EqualPrefixLength > 0 ? $"({EqualPrefixLength} equal messages) " : "")
+        + string.Join("  ·  ", response.Skip(EqualPrefixLength).Take(MessagesShown).Select(Text.Printable));
 }

@@ -13,13 +13,13 @@ namespace Dcp.SystemTests.Differential;
 public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper output)
     : IClassFixture<SequenceServers>
 {
-    private static readonly int s_count = Number("DCP_SEQUENCES") ?? 40;
-    private static readonly int s_first = Number("DCP_SEQUENCES_FIRST") ?? 0;
-    private static readonly int s_shrunk = Number("DCP_SEQUENCES_SHRUNK") ?? 1;
+    private static readonly int s_count = ReadIntVariable("DCP_SEQUENCES") ?? 40;
+    private static readonly int s_first = ReadIntVariable("DCP_SEQUENCES_FIRST") ?? 0;
+    private static readonly int s_shrunk = ReadIntVariable("DCP_SEQUENCES_SHRUNK") ?? 1;
 
-    public static TheoryData<string> Profiles => Names(Profile.All);
+    public static TheoryData<string> Profiles => SelectNames(Profile.All);
 
-    public static TheoryData<string> CommonProfiles => Names(Profile.All.Where(one => one.MinVersion == 15));
+    public static TheoryData<string> CommonProfiles => SelectNames(Profile.All.Where(one => one.MinVersion == 15));
 
     [Theory]
     [MemberData(nameof(CommonProfiles))]
@@ -30,7 +30,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     [MemberData(nameof(Profiles))]
     public async Task The_newest_PostgreSQL_answers_as_on_direct_connections(string profile) =>
         await RunAsync(
-            await servers.GetAsync(PostgresVersions.Chosen.Max(row => row.Data)),
+            await servers.GetAsync(PostgresVersions.Selected.Max(row => row.Data)),
             Profile.All.Single(one => one.Name == profile)
         );
 
@@ -38,7 +38,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     [Theory]
     [InlineData("v24.3.9", "")]
     [InlineData("v26.3.0", "retry_transactions=1")]
-    public async Task The_stand_in_for_CockroachDB_answers_as_on_direct_connections(string version, string entry) =>
+    public async Task The_fake_CockroachDB_responds_as_on_direct_connections(string version, string entry) =>
         await RunAsync(await servers.GetAsync(null), new Profile(version) { Cockroach = version, Entry = entry });
 
     private async Task RunAsync(PostgresServer server, Profile profile)
@@ -47,27 +47,27 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
             profile = profile with { Version = admin.PostgreSqlVersion.Major };
 
         Assert.SkipWhen(profile.Version < profile.MinVersion, $"This profile needs PostgreSQL {profile.MinVersion}.");
-        await using Stage stage = new(server, profile);
-        await stage.StartAsync();
+        await using SequenceEnvironment environment = new(server, profile);
+        await environment.StartAsync();
 
         // Each profile and version has sequences of its own.
-        var offset = HashOf($"{profile.Name} {profile.Version}");
+        var offset = GetHash($"{profile.Name} {profile.Version}");
         List<string> reports = [];
         List<string> failed = [];
         Sequence? previous = null;
         for (var seed = s_first; seed < s_first + s_count; seed++)
         {
             var sequence = SequenceGrammar.Generate(offset + seed, profile);
-            if (stage.Run(sequence) is not { } difference)
+            if (environment.Run(sequence) is not { } difference)
             {
                 previous = sequence;
                 continue;
             }
 
             failed.Add(difference.Kind);
-            await stage.ForgetHistoryAsync();
+            await environment.SwitchToNewEntryAsync();
             if (failed.Count(kind => kind == difference.Kind) <= s_shrunk)
-                reports.Add($"Seed {seed}{await ExplainAsync(stage, previous, sequence, difference)}");
+                reports.Add($"Seed {seed}{await ExplainAsync(environment, previous, sequence, difference)}");
 
             previous = null;
         }
@@ -75,7 +75,10 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         var summary = $"{failed.Count} of {s_count} sequences differ";
         output.WriteLine($"{profile.Name}: {summary}");
         reports.AddRange(
-            stage.Log.Split('\n').Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Take(3)
+            environment
+                .Log.Split('\n')
+                .Where(line => line.Contains("the audit found", StringComparison.Ordinal))
+                .Take(3)
         );
         Assert.True(
             failed.Count + reports.Count == 0,
@@ -83,36 +86,41 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         );
     }
 
-    private static async Task<string> ExplainAsync(Stage stage, Sequence? previous, Sequence sequence, Difference first)
+    private static async Task<string> ExplainAsync(
+        SequenceEnvironment environment,
+        Sequence? previous,
+        Sequence sequence,
+        Difference first
+    )
     {
-        foreach (var candidate in (Sequence[])[sequence, previous?.Then(sequence) ?? sequence])
+        foreach (var candidate in (Sequence[])[sequence, previous?.Concat(sequence) ?? sequence])
         {
-            if (await TryAsync(candidate) is { } again)
-                return $", shrunk:\n{await Shrinker.ShrinkAsync(candidate, again, TryAsync)}";
+            if (await TryAsync(candidate) is { } reproduced)
+                return $", shrunk:\n{await Shrinker.ShrinkAsync(candidate, reproduced, TryAsync)}";
         }
 
         return $", which does not differ on a new pool:\n{first}";
 
         async Task<Difference?> TryAsync(Sequence candidate)
         {
-            var difference = stage.Run(candidate);
+            var difference = environment.Run(candidate);
             if (difference is not null)
-                await stage.ForgetHistoryAsync();
+                await environment.SwitchToNewEntryAsync();
 
             return difference;
         }
     }
 
     /// <summary>The same in every process, unlike the hash code of a string.</summary>
-    private static int HashOf(string text) =>
+    private static int GetHash(string text) =>
         text.Aggregate(0, (hash, letter) => ((hash * 4001) + letter) % 500_009) * 4000;
 
-    private static TheoryData<string> Names(IEnumerable<Profile> profiles)
+    private static TheoryData<string> SelectNames(IEnumerable<Profile> profiles)
     {
         var selected = Environment.GetEnvironmentVariable("DCP_SEQUENCES_PROFILE")?.Split(' ');
         return [.. profiles.Select(one => one.Name).Where(name => selected?.Contains(name) != false)];
     }
 
-    private static int? Number(string variable) =>
+    private static int? ReadIntVariable(string variable) =>
         Environment.GetEnvironmentVariable(variable) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 }

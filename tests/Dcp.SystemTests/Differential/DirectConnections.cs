@@ -14,12 +14,12 @@ internal sealed class DirectConnections(IPEndPoint address, string database, str
     internal BlockingClient Rent(KeyValuePair<string, string>[] startup)
     {
         var key = string.Concat(startup);
-        var at = _idle.FindLastIndex(idle => idle.Startup == key);
-        if (at < 0)
+        var position = _idle.FindLastIndex(idle => idle.Startup == key);
+        if (position < 0)
             return Open(startup);
 
-        var client = _idle[at].Client;
-        _idle.RemoveAt(at);
+        var client = _idle[position].Client;
+        _idle.RemoveAt(position);
         return client;
     }
 

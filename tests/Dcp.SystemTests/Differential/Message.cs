@@ -11,14 +11,14 @@ internal abstract record Message
     internal abstract IEnumerable<Action<IBufferWriter<byte>>> Parts { get; }
 
     /// <summary>Replacements to try while shrinking.</summary>
-    internal virtual IEnumerable<Message> Simpler => [];
+    internal virtual IEnumerable<Message> Simplifications => [];
 
     private static IEnumerable<Action<IBufferWriter<byte>>> CopyParts(Statement statement) =>
         statement.CopyData switch
         {
             null => [],
-            "" => [Say.CopyFail("given up")],
-            var rows => [Say.CopyData(rows), Say.CopyDone],
+            "" => [Send.CopyFail("given up")],
+            var rows => [Send.CopyData(rows), Send.CopyDone],
         };
 
     internal sealed record Query(params Statement[] All) : Message
@@ -29,14 +29,14 @@ internal abstract record Message
         internal override IEnumerable<Statement> Statements => All;
 
         internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
-            [Say.Query(string.Join("; ", All.Select(one => one.Sql))), .. All.SelectMany(CopyParts)];
+            [Send.Query(string.Join("; ", All.Select(one => one.Sql))), .. All.SelectMany(CopyParts)];
 
         /// <summary>If its commit fails, no command tag shows that the statements are gone.</summary>
         internal bool MayDeallocateSilently => All[^1].Sql == "deallocate all" && (JoinsBatch || All.Length > 1);
 
-        internal override IEnumerable<Message> Simpler =>
+        internal override IEnumerable<Message> Simplifications =>
             (All.Length > 1 ? Shrinker.WithoutOne(All) : [])
-                .Select(rest => this with { All = rest })
+                .Select(remaining => this with { All = remaining })
                 .Concat(JoinsBatch ? [this with { JoinsBatch = false }] : []);
 
         public override string ToString() => string.Join("; ", All.AsEnumerable());
@@ -47,7 +47,7 @@ internal abstract record Message
     {
         private static readonly Run s_failure = new("", "select 1 / 0");
 
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [.. s_failure.Parts, Say.Query(Sql)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [.. s_failure.Parts, Send.Query(Sql)];
 
         public override string ToString() => $"{s_failure}  »  {Text.Shorten(Sql)}";
     }
@@ -60,12 +60,12 @@ internal abstract record Message
         // As libpq does, this sends a Sync before it learns that the statement is a COPY.
         internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
             [
-                Say.Parse(Name, Statement.Sql),
+                Send.Parse(Name, Statement.Sql),
                 .. new Execute(Name, Statement).Parts,
-                .. Statement.CopyData is null ? [] : CopyParts(Statement).Prepend(Say.Sync),
+                .. Statement.CopyData is null ? [] : CopyParts(Statement).Prepend(Send.Sync),
             ];
 
-        internal override IEnumerable<Message> Simpler =>
+        internal override IEnumerable<Message> Simplifications =>
             Name.Length > 0 ? [this with { Name = "" }, new Parse(Name, Statement)]
             : Statement.Values.Length == 0 ? [new Query(Statement)]
             : [];
@@ -75,7 +75,7 @@ internal abstract record Message
 
     internal sealed record Parse(string Name, Statement Statement) : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Parse(Name, Statement.Sql)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Parse(Name, Statement.Sql)];
 
         public override string ToString() => $"Parse({Name}) {Text.Shorten(Statement.Sql)}";
     }
@@ -87,35 +87,35 @@ internal abstract record Message
         internal override IEnumerable<Statement> Statements => [Statement];
 
         internal override IEnumerable<Action<IBufferWriter<byte>>> Parts =>
-            [Say.Bind(Name, Statement.Values), Say.DescribePortal, Say.Execute];
+            [Send.Bind(Name, Statement.Values), Send.DescribePortal, Send.Execute];
 
         public override string ToString() => $"Execute({Name}){Statement with { Sql = "" }}";
     }
 
     internal sealed record Describe(string Name) : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Describe(Name)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Describe(Name)];
 
         public override string ToString() => $"Describe({Name})";
     }
 
     internal sealed record Close(string Name) : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Close(Name)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Close(Name)];
 
         public override string ToString() => $"Close({Name})";
     }
 
     internal sealed record Flush : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Flush];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Flush];
 
         public override string ToString() => "Flush";
     }
 
     internal sealed record Sync : Message
     {
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Say.Sync];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Parts => [Send.Sync];
 
         public override string ToString() => "Sync";
     }

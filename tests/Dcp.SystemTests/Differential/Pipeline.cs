@@ -2,25 +2,25 @@ using System.Buffers;
 
 namespace Dcp.SystemTests.Differential;
 
-/// <summary>Messages that a client sends before it waits for an answer.</summary>
+/// <summary>Messages that a client sends before it waits for a response.</summary>
 internal sealed record Pipeline(params Message[] Messages)
 {
     /// <summary>Positions at which the bytes are split on their way to dcp, modulo their length.</summary>
-    public int[] Cuts { get; init; } = [];
+    public int[] SplitPoints { get; init; } = [];
 
     /// <summary>A SQLSTATE that the manual allows in place of the database's answer.</summary>
     public string? AllowedError { get; init; }
 
     /// <summary>
-    /// The number of ReadyForQuery messages in the answer. Null if it depends on errors: the database ignores a Sync
+    /// The number of ReadyForQuery messages in the response. Null if it depends on errors: the database ignores a Sync
     /// during COPY, and skips a Query in a failed batch.
     /// </summary>
-    internal int? Answers
+    internal int? ResponseCount
     {
         get
         {
             var (count, isInBatch) = (0, false);
-            foreach (var message in Complete())
+            foreach (var message in WithRequiredMessages())
             {
                 if (message is Message.Run { Statement.CopyData: not null } || (message is Message.Query && isInBatch))
                     return null;
@@ -34,14 +34,14 @@ internal sealed record Pipeline(params Message[] Messages)
     }
 
     /// <summary>Replacements to try while shrinking.</summary>
-    internal IEnumerable<Pipeline> Simpler
+    internal IEnumerable<Pipeline> Simplifications
     {
         get
         {
-            foreach (var cuts in Shrinker.WithoutOne(Cuts))
+            foreach (var cuts in Shrinker.WithoutOne(SplitPoints))
                 yield return this with
                 {
-                    Cuts = cuts,
+                    SplitPoints = cuts,
                 };
 
             foreach (var rest in Messages.Length > 1 ? Shrinker.WithoutOne(Messages) : [])
@@ -50,7 +50,7 @@ internal sealed record Pipeline(params Message[] Messages)
                     Messages = rest,
                 };
 
-            foreach (var changed in Shrinker.WithOneSimpler(Messages, message => message.Simpler))
+            foreach (var changed in Shrinker.WithOneSimpler(Messages, message => message.Simplifications))
                 yield return this with
                 {
                     Messages = changed,
@@ -63,20 +63,25 @@ internal sealed record Pipeline(params Message[] Messages)
     internal byte[] ToBytes()
     {
         ArrayBufferWriter<byte> output = new();
-        foreach (var part in Complete().SelectMany(message => message.Parts))
+        foreach (var part in WithRequiredMessages().SelectMany(message => message.Parts))
             part(output);
 
         return output.WrittenSpan.ToArray();
     }
 
-    internal int[] CutsIn(int length) => [.. Cuts.Select(cut => 1 + (cut % (length - 1))).Distinct().Order()];
+    internal int[] GetSplitOffsets(int length) =>
+        [.. SplitPoints.Select(cut => 1 + (cut % (length - 1))).Distinct().Order()];
 
     public override string ToString() =>
-        string.Join("  »  ", Complete())
-        + (Cuts.Length == 0 ? "" : $"  (split after byte {string.Join(", ", CutsIn(ToBytes().Length))})");
+        string.Join("  »  ", WithRequiredMessages())
+        + (
+            SplitPoints.Length == 0
+                ? ""
+                : $"  (split after byte {string.Join(", ", GetSplitOffsets(ToBytes().Length))})"
+        );
 
     /// <summary>Adds the messages that must be there, so that shrinking cannot remove them.</summary>
-    private IEnumerable<Message> Complete()
+    private IEnumerable<Message> WithRequiredMessages()
     {
         var isInBatch = false;
         foreach (var message in Messages)

@@ -10,7 +10,7 @@ internal sealed record Profile(string Name)
     /// <summary>On PostgreSQL. Most take their server connections in turn, so that every transaction moves.</summary>
     internal static Profile[] All { get; } =
     [
-        new("default") { Settings = [(PoolerConfig.Reactors, "3")], MovesAlways = false },
+        new("default") { Settings = [(PoolerConfig.Reactors, "3")], AlwaysSwitchesServer = false },
         new("moves"),
         new("defaults") { Setup = Schema.Defaults },
         new("retries") { Entry = "retry_transactions=1", Settings = [("retry_serialization", "1")] },
@@ -37,7 +37,7 @@ internal sealed record Profile(string Name)
 
     internal string User { get; init; } = Users.Trust;
 
-    internal bool MovesAlways { get; init; } = true;
+    internal bool AlwaysSwitchesServer { get; init; } = true;
 
     internal bool HasStandby { get; init; }
 
@@ -47,7 +47,7 @@ internal sealed record Profile(string Name)
     /// <summary>PostgreSQL's major version.</summary>
     internal int Version { get; init; }
 
-    /// <summary>The version of the stand-in that both connections go through. Null for PostgreSQL.</summary>
+    /// <summary>The version of the fake that both connections go through. Null for PostgreSQL.</summary>
     internal string? Cockroach { get; init; }
 
     internal bool HasLoginTrigger => Setup == Schema.LoginTrigger;
@@ -55,5 +55,5 @@ internal sealed record Profile(string Name)
     internal bool IsSessionPooling => Settings.Contains(("pool_mode", "session"));
 
     internal IEnumerable<(string Name, string Value)> AllSettings =>
-        MovesAlways ? Settings.Append((RoundRobin, "1")) : Settings;
+        AlwaysSwitchesServer ? Settings.Append((RoundRobin, "1")) : Settings;
 }

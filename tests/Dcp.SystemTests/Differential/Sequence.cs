@@ -1,10 +1,11 @@
 namespace Dcp.SystemTests.Differential;
 
 /// <summary>The steps of a few clients that share a pool.</summary>
-/// <param name="Look">A query for the state that the steps may have changed. Every client runs it at the end.</param>
+/// <param name="StateQuery">A query for the state that the steps may have changed. Every client runs it at the
+/// end.</param>
 /// <param name="NeedsNewSessions">The steps can tell a new direct connection from one that DISCARD ALL has reset. Most
 /// cannot, and a new connection takes longer than a whole sequence.</param>
-internal sealed record Sequence(Step[] Steps, string Look, bool NeedsNewSessions)
+internal sealed record Sequence(Step[] Steps, string StateQuery, bool NeedsNewSessions)
 {
     /// <summary>The letters of the clients. The pool has a server connection for each, so none has to wait.</summary>
     internal const string Clients = "ABC";
@@ -13,7 +14,7 @@ internal sealed record Sequence(Step[] Steps, string Look, bool NeedsNewSessions
     internal bool CallsFunctions { get; init; }
 
     /// <summary>Joins two sequences, for a difference that depends on what the first one left in dcp.</summary>
-    internal Sequence Then(Sequence next) =>
+    internal Sequence Concat(Sequence next) =>
         next with
         {
             Steps = [.. Steps, .. Clients.Select(client => new Step.Disconnect(client)), .. next.Steps],

@@ -37,7 +37,7 @@ internal sealed class SequenceGrammar
 
     private readonly Random _random;
     private readonly Profile _profile;
-    private readonly Theme _theme;
+    private readonly SequenceFocus _theme;
     private readonly StatementGrammar _statements;
     private readonly Dictionary<(char Client, string Name), Statement> _parsed = [];
 
@@ -45,7 +45,7 @@ internal sealed class SequenceGrammar
     {
         _random = new Random(seed);
         _profile = profile;
-        _theme = Theme.Choose(_random, profile);
+        _theme = SequenceFocus.Choose(_random, profile);
         _statements = new StatementGrammar(_random, _theme, profile);
     }
 
@@ -54,23 +54,23 @@ internal sealed class SequenceGrammar
     private Sequence Generate()
     {
         var clients = Sequence.Clients[.._random.Next(2, Sequence.Clients.Length + 1)];
-        List<Step> steps = [.. Steps(clients)];
+        List<Step> steps = [.. GenerateSteps(clients)];
         if (_theme.Has(Features.Administration))
         {
             // A default role is checked when a server connection logs in, and not for each client.
             var hasDefaultRole = _profile.Setup.Contains(Schema.DefaultRole, StringComparison.Ordinal);
             var revocations = hasDefaultRole ? s_revocations[1..] : s_revocations;
-            steps.Add(_theme.Settings.Contains(Setting.Role) ? Any(revocations) : s_writeFreeze);
-            steps.AddRange(Steps(clients));
+            steps.Add(_theme.Settings.Contains(Setting.Role) ? Pick(revocations) : s_writeFreeze);
+            steps.AddRange(GenerateSteps(clients));
         }
 
-        return new Sequence([.. steps], _theme.Look, _theme.NeedsNewSessions || _profile.HasLoginTrigger)
+        return new Sequence([.. steps], _theme.StateQuery, _theme.NeedsNewSessions || _profile.HasLoginTrigger)
         {
             CallsFunctions = _theme.Has(Features.Functions),
         };
     }
 
-    private IEnumerable<Step> Steps(string clients)
+    private IEnumerable<Step> GenerateSteps(string clients)
     {
         foreach (var letter in clients)
             yield return Connect(letter);
@@ -84,13 +84,13 @@ internal sealed class SequenceGrammar
                 0 => Connect(client),
                 < 5 when _theme.Has(Features.Reconnects) => new Step.Reconnect(),
                 < 14 when _theme.Has(Features.Sequences) => LastValue(client),
-                38 => new Step.Send(client, Pipeline.Query(OtherStatements)),
-                39 when _statements.Read() is var read => new Step.Send(
+                38 => new Step.SendPipelines(client, Pipeline.Query(OtherStatements)),
+                39 when _statements.NextRead() is var read => new Step.SendPipelines(
                     client,
                     new Pipeline(new Message.Parse("", read), new Message.Describe("")),
                     new Pipeline(new Message.Execute("", read))
                 ),
-                _ => new Step.Send(client, NextPipeline(client)),
+                _ => new Step.SendPipelines(client, NextPipeline(client)),
             };
         }
     }
@@ -98,7 +98,7 @@ internal sealed class SequenceGrammar
     /// <summary>One startup parameter, or a fixed set, so that few direct connections serve all sequences.</summary>
     private Step.Connect Connect(char client)
     {
-        var setting = Any(_theme.Settings);
+        var setting = Pick(_theme.Settings);
         if (!_theme.Has(Features.Startup) || setting == Setting.SessionUser)
             return new(client);
 
@@ -117,12 +117,16 @@ internal sealed class SequenceGrammar
     }
 
     /// <summary>The manual promises a value directly after the INSERT, and later allows an error.</summary>
-    private Step.Send LastValue(char client)
+    private Step.SendPipelines LastValue(char client)
     {
-        Statement read = Any("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
+        Statement read = Pick("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
         return _random.Next(3) == 0
-            ? new(client, new Pipeline(Alone(read)) { AllowedError = "55000" })
-            : new(client, new Pipeline(Alone("insert into public.orders default values")), new Pipeline(Alone(read)));
+            ? new(client, new Pipeline(AsSingleMessage(read)) { AllowedError = "55000" })
+            : new(
+                client,
+                new Pipeline(AsSingleMessage("insert into public.orders default values")),
+                new Pipeline(AsSingleMessage(read))
+            );
     }
 
     private Pipeline NextPipeline(char client)
@@ -142,13 +146,18 @@ internal sealed class SequenceGrammar
 
         // Until it is in sync again after a failed COPY, dcp cannot restore a startup parameter after a RESET.
         if (messages.FindIndex(message => message is Message.Run { Statement.CopyData: not null }) is >= 0 and var copy)
-            messages = [.. messages.Where((message, at) => at <= copy || !message.Statements.Any(one => one.Resets))];
+            messages =
+            [
+                .. messages.Where(
+                    (message, position) => position <= copy || !message.Statements.Any(one => one.Resets)
+                ),
+            ];
 
         var cuts = _theme.Has(Features.Cuts) ? _random.Next(3) : 0;
         return new([.. messages])
         {
             // Many positions near the start, where the headers and names are.
-            Cuts = [.. Enumerable.Range(0, cuts).Select(_ => _random.Next(Any(12, 100_000)))],
+            SplitPoints = [.. Enumerable.Range(0, cuts).Select(_ => _random.Next(Pick(12, 100_000)))],
         };
     }
 
@@ -164,13 +173,13 @@ internal sealed class SequenceGrammar
     private Message NextMessage(char client)
     {
         if (_theme.Has(Features.NamedStatements) && _random.Next(5) < 2)
-            return Named(client);
+            return NextNamedMessage(client);
 
         if (!_theme.Has(Features.Pipelines) || _random.Next(4) > 0)
-            return Alone(_statements.Next());
+            return AsSingleMessage(_statements.Next());
 
-        var several = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statements.Next());
-        Statement[] all = [.. several.Select(one => one.Values.Length == 0 ? one : _statements.Read())];
+        var statements = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statements.Next());
+        Statement[] all = [.. statements.Select(one => one.Values.Length == 0 ? one : _statements.NextRead())];
 
         // The rest of the Query would see the database's value in place of a startup parameter.
         var isPrivileged = _theme.Settings.Contains(Setting.Granted) || _theme.Settings.Contains(Setting.Privileged);
@@ -178,27 +187,27 @@ internal sealed class SequenceGrammar
         return new Message.Query(reset < 0 ? all : all[..(reset + 1)]);
     }
 
-    private Message Alone(Statement statement) =>
+    private Message AsSingleMessage(Statement statement) =>
         statement.Values.Length > 0 || _random.Next(3) == 0
             ? new Message.Run("", statement)
             : new Message.Query(statement);
 
-    private Message Named(char client)
+    private Message NextNamedMessage(char client)
     {
         var name = _statements.StatementName();
-        if (Any(name, ResetName, UtilityName) is var other && _parsed.ContainsKey((client, other)))
+        if (Pick(name, ResetName, UtilityName) is var other && _parsed.ContainsKey((client, other)))
             name = other;
 
-        if (_parsed.TryGetValue((client, name), out var known) && _random.Next(8) is > 0 and var lot)
+        if (_parsed.TryGetValue((client, name), out var known) && _random.Next(8) is > 0 and var roll)
         {
             // Only queries are described: the others may be parsed again, or not at all in a failed transaction.
-            if (lot > 2 || (lot == 1 && name is ResetName or UtilityName))
+            if (roll > 2 || (roll == 1 && name is ResetName or UtilityName))
                 return new Message.Execute(name, known);
 
-            return lot == 2 && _parsed.Remove((client, name)) ? new Message.Close(name) : new Message.Describe(name);
+            return roll == 2 && _parsed.Remove((client, name)) ? new Message.Close(name) : new Message.Describe(name);
         }
 
-        var statement = _random.Next(2) == 0 ? _statements.Read() : _statements.Next();
+        var statement = _random.Next(2) == 0 ? _statements.NextRead() : _statements.Next();
         var deallocatesShared = _theme.Has(Features.SharedNames) && statement.Sql.Split(' ')[0] == "deallocate";
         if (statement.CopyData is not null || deallocatesShared)
             return new Message.Run("", statement);
@@ -211,5 +220,5 @@ internal sealed class SequenceGrammar
         return _random.Next(2) == 0 ? new Message.Parse(name, statement) : new Message.Run(name, statement);
     }
 
-    private T Any<T>(params T[] choices) => choices[_random.Next(choices.Length)];
+    private T Pick<T>(params T[] choices) => choices[_random.Next(choices.Length)];
 }

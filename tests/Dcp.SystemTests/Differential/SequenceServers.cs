@@ -11,7 +11,7 @@ public sealed class SequenceServers : IAsyncDisposable
     /// <param name="version">Null for the system's PostgreSQL.</param>
     public async Task<PostgresServer> GetAsync(int? version)
     {
-        var programs = version is { } number ? PostgresVersions.Programs(number) : null;
+        var programs = version is { } number ? PostgresVersions.GetProgramDirectory(number) : null;
         if (_servers.TryGetValue(programs ?? "", out var server))
             return server;
 
@@ -19,7 +19,7 @@ public sealed class SequenceServers : IAsyncDisposable
             new PostgresOptions
             {
                 Programs = programs,
-                Databases = [Stage.PooledDatabase, Stage.DirectDatabase],
+                Databases = [SequenceEnvironment.PooledDatabase, SequenceEnvironment.DirectDatabase],
                 Hba = PostgresOptions.HbaForStandbys,
                 Settings = new Dictionary<string, string>
                 {
@@ -35,7 +35,7 @@ public sealed class SequenceServers : IAsyncDisposable
         await admin.ExecuteAsync(
             Schema.Roles + (admin.PostgreSqlVersion.Major >= 15 ? Schema.ParameterPrivileges : "")
         );
-        foreach (var database in (string[])[Stage.PooledDatabase, Stage.DirectDatabase])
+        foreach (var database in (string[])[SequenceEnvironment.PooledDatabase, SequenceEnvironment.DirectDatabase])
         {
             await using var inside = await server.ConnectAsync(database, Users.Admin);
             await inside.ExecuteAsync(Schema.Sql);

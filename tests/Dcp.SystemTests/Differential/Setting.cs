@@ -82,7 +82,7 @@ internal sealed record Setting(string Name, params string[] Values)
     /// <summary>The name as part of a routine's name.</summary>
     internal string Id => Name.Replace('.', '_');
 
-    internal string Read => $"current_setting('{Name}', true)";
+    internal string ReadSql => $"current_setting('{Name}', true)";
 
     internal KeyValuePair<string, string> AsParameter => new(Name, Values[0]);
 

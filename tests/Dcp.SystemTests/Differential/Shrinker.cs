@@ -13,9 +13,9 @@ internal static class Shrinker
         for (var size = Math.Max(1, sequence.Steps.Length / 2); size >= 1; size /= 2)
             await RemoveAsync(size);
 
-        for (var at = 0; at < sequence.Steps.Length; at++)
+        for (var position = 0; position < sequence.Steps.Length; position++)
         {
-            while (await TrySimplerAsync(at)) { }
+            while (await TrySimplerAsync(position)) { }
         }
 
         await RemoveAsync(1);
@@ -27,11 +27,11 @@ internal static class Shrinker
                 await TryAsync([.. sequence.Steps[..Math.Max(0, end - size)], .. sequence.Steps[end..]]);
         }
 
-        async Task<bool> TrySimplerAsync(int at)
+        async Task<bool> TrySimplerAsync(int position)
         {
-            foreach (var simpler in sequence.Steps[at].Simpler)
+            foreach (var simpler in sequence.Steps[position].Simplifications)
             {
-                if (await TryAsync([.. sequence.Steps[..at], simpler, .. sequence.Steps[(at + 1)..]]))
+                if (await TryAsync([.. sequence.Steps[..position], simpler, .. sequence.Steps[(position + 1)..]]))
                     return true;
             }
 
@@ -50,10 +50,10 @@ internal static class Shrinker
     }
 
     internal static IEnumerable<T[]> WithoutOne<T>(T[] items) =>
-        Enumerable.Range(0, items.Length).Select(at => (T[])[.. items[..at], .. items[(at + 1)..]]);
+        Enumerable.Range(0, items.Length).Select(position => (T[])[.. items[..position], .. items[(position + 1)..]]);
 
     internal static IEnumerable<T[]> WithOneSimpler<T>(T[] items, Func<T, IEnumerable<T>> simpler) =>
-        from at in Enumerable.Range(0, items.Length)
-        from item in simpler(items[at])
-        select (T[])[.. items[..at], item, .. items[(at + 1)..]];
+        from position in Enumerable.Range(0, items.Length)
+        from item in simpler(items[position])
+        select (T[])[.. items[..position], item, .. items[(position + 1)..]];
 }

@@ -4,12 +4,12 @@ namespace Dcp.SystemTests.Differential;
 internal abstract record Step
 {
     /// <summary>Replacements to try while shrinking.</summary>
-    internal virtual IEnumerable<Step> Simpler => [];
+    internal virtual IEnumerable<Step> Simplifications => [];
 
     /// <summary>Connects a client, in place of the one that had its letter.</summary>
     internal sealed record Connect(char Client, params KeyValuePair<string, string>[] Startup) : Step
     {
-        internal override IEnumerable<Step> Simpler =>
+        internal override IEnumerable<Step> Simplifications =>
             Shrinker.WithoutOne(Startup).Select(rest => this with { Startup = rest });
 
         public override string ToString() =>
@@ -17,10 +17,10 @@ internal abstract record Step
     }
 
     /// <summary>Sends pipelines with no other client in between. Connects the client if necessary.</summary>
-    internal sealed record Send(char Client, params Pipeline[] Pipelines) : Step
+    internal sealed record SendPipelines(char Client, params Pipeline[] Pipelines) : Step
     {
-        internal override IEnumerable<Step> Simpler =>
-            Pipelines is [var only] ? only.Simpler.Select(simpler => new Send(Client, simpler)) : [];
+        internal override IEnumerable<Step> Simplifications =>
+            Pipelines is [var only] ? only.Simplifications.Select(simpler => new SendPipelines(Client, simpler)) : [];
 
         public override string ToString() => string.Join('\n', Pipelines.Select(one => $"{Client}: {one}"));
     }

@@ -1,6 +1,6 @@
 using System.Text;
 using Dcp.SystemTests.Support;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 using Dcp.Workload.Database;
 
 namespace Dcp.SystemTests.Docs;
@@ -15,7 +15,7 @@ public sealed class SampleRunTests
     public async Task Every_sample_that_one_machine_can_run_works_as_printed()
     {
         Assert.SkipWhen(Environment.UserName != "root", "namespaces need root");
-        using OpenDirectory scratch = new();
+        using SharedTempDirectory scratch = new();
         var dcp = await DcpBinary.PathAsync();
         Dictionary<string, string> environment = new()
         {
@@ -25,7 +25,7 @@ public sealed class SampleRunTests
             ["DOTNET_EnableDiagnostics"] = "0",
         };
         var script = scratch["script"];
-        await File.WriteAllTextAsync(script, Script(), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(script, BuildScript(), TestContext.Current.CancellationToken);
 
         var result = await Tool.RunAsync(
             "unshare",
@@ -37,20 +37,23 @@ public sealed class SampleRunTests
         Assert.True(result.ExitCode == 0, $"{result.Output}\n{result.Error}");
     }
 
-    private static string Script()
+    private static string BuildScript()
     {
-        StringBuilder script = new(Host());
+        StringBuilder script = new(ReadHostScript());
         foreach (var page in Pages())
         {
             var name = Path.GetRelativePath(DcpBinary.Root, page);
-            Sample[] samples = [.. Sample.Of(name, File.ReadAllText(page)).Where(sample => sample.WhyNot is null)];
+            Sample[] samples =
+            [
+                .. Sample.Parse(name, File.ReadAllText(page)).Where(sample => sample.SkipReason is null),
+            ];
             if (samples.Length == 0)
                 continue;
             script.AppendLine($"mkdir -p $SCRATCH/pages/{name} && cd $SCRATCH/pages/{name}");
             if (samples.Any(sample => sample.Text.Contains("./dcp", StringComparison.Ordinal)))
                 script.AppendLine("ln -s $DCP dcp");
             foreach (var sample in samples)
-                script.AppendLine($"place={sample.Place}").AppendLine(CommandsOf(sample));
+                script.AppendLine($"place={sample.Location}").AppendLine(GetCommands(sample));
             if (name == "README.md")
                 script.AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini");
         }
@@ -67,7 +70,7 @@ public sealed class SampleRunTests
                 .Order(StringComparer.Ordinal),
         ];
 
-    private static string CommandsOf(Sample sample) =>
+    private static string GetCommands(Sample sample) =>
         sample switch
         {
             { Language: "sh", Mark: "serves" } =>
@@ -88,6 +91,6 @@ public sealed class SampleRunTests
     private static string Sql(int port, string login, string text) =>
         $"query -p {port} {login} <<'END OF SAMPLE'\n{text}END OF SAMPLE";
 
-    private static string Host() =>
+    private static string ReadHostScript() =>
         File.ReadAllText(Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Docs", "host.sh"));
 }

@@ -15,10 +15,10 @@ public sealed class BackgroundSignalTests(PostgresFixture postgres)
     [InlineData(Signals.Int, "serve")]
     [InlineData(Signals.Quit, "serve")]
     [InlineData(Signals.Int, "supervise")]
-    public async Task A_pooler_in_the_background_of_a_script_heeds_the_signal(int signal, string verb)
+    public async Task A_pooler_in_the_background_of_a_script_handles_the_signal(int signal, string verb)
     {
         var config = PoolerConfig.For(postgres.Server);
-        await using var script = await DcpProcess.StartByAsync(
+        await using var script = await DcpProcess.StartWithCommandAsync(
             config,
             command => ["/bin/sh", "-c", InBackground, .. command],
             verb: verb

@@ -7,8 +7,8 @@ namespace Dcp.SystemTests.Hosting;
 /// <summary>The start as service files and init scripts make it: <c>-d</c>, <c>-u</c>, a pidfile.</summary>
 public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly OpenDirectory _files = new();
-    private readonly int _port = Ports.Free();
+    private readonly SharedTempDirectory _files = new();
+    private readonly int _port = Ports.Reserve();
     private int _pid;
 
     private string PidFile => _files["pooler.pid"];
@@ -45,12 +45,12 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         var second = await RunAsync("serve", "-d", file);
         Assert.NotEqual(0, second.ExitCode);
         Assert.Contains($"process {_pid} is still running", second.Error, StringComparison.Ordinal);
-        await EndAsync();
+        await StopAsync();
         Assert.False(File.Exists(PidFile));
     }
 
     [Fact]
-    public async Task A_daemon_takes_the_place_of_a_daemon()
+    public async Task A_daemon_can_take_over_from_a_daemon()
     {
         var file = await WriteAsync();
         (await RunAsync("serve", "-d", file)).EnsureSuccess();
@@ -63,7 +63,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         _pid = await ReadPidAsync();
         Assert.NotEqual(before, _pid);
         Assert.Equal("2", await client.ScalarAsync("select 2"));
-        await EndAsync();
+        await StopAsync();
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         Assert.Single(started.Error.Split('\n'), line =>
             line.Contains("max_client_conn is 0", StringComparison.Ordinal)
         );
-        await EndAsync();
+        await StopAsync();
     }
 
     [Fact]
@@ -87,13 +87,13 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_stale_pidfile_is_no_hindrance()
+    public async Task A_stale_pidfile_does_not_prevent_a_start()
     {
         await File.WriteAllTextAsync(PidFile, "4194304\n", TestContext.Current.CancellationToken);
         (await RunAsync("serve", "-d", await WriteAsync())).EnsureSuccess();
         _pid = await ReadPidAsync();
         Assert.InRange(_pid, 1, 4194303);
-        await EndAsync();
+        await StopAsync();
     }
 
     [Fact]
@@ -102,14 +102,14 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can change to another user");
         var account = UnixAccount.ForDatabase()!;
         foreach (
-            var how in (string[][])
+            var command in (string[][])
                 [
                     ["serve", "-d", "-u", account.Name, await WriteAsync()],
                     ["serve", "-d", await WriteAsync(("user", account.Name))],
                 ]
         )
         {
-            (await RunAsync(how)).EnsureSuccess();
+            (await RunAsync(command)).EnsureSuccess();
             _pid = await ReadPidAsync();
             var status = await File.ReadAllLinesAsync($"/proc/{_pid}/status", TestContext.Current.CancellationToken);
             Assert.Contains(
@@ -128,7 +128,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
             );
             await using (var client = await Connections.OpenAsync(_port, "app", Users.Trust))
                 Assert.Equal("1", await client.ScalarAsync("select 1"));
-            await EndAsync();
+            await StopAsync();
             File.Delete(LogFile);
         }
 
@@ -150,9 +150,9 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
         return await Tool.RunAsync(binary, arguments);
     }
 
-    private async Task<string> WriteAsync(params (string, object)[] more)
+    private async Task<string> WriteAsync(params (string, object)[] extra)
     {
-        var config = PoolerConfig.For(postgres.Server, [("pidfile", PidFile), ("logfile", LogFile), .. more]);
+        var config = PoolerConfig.For(postgres.Server, [("pidfile", PidFile), ("logfile", LogFile), .. extra]);
         await config.WriteAsync(_files.Path, _port);
         return _files["pooler.ini"];
     }
@@ -163,7 +163,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
             CultureInfo.InvariantCulture
         );
 
-    private async Task EndAsync()
+    private async Task StopAsync()
     {
         Signals.Send(_pid, Signals.Int);
         await Processes.WaitForEndAsync(_pid);

@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Hosting;
 /// <summary>Settings of the sockets on which clients come.</summary>
 public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
 
     public void Dispose() => _files.Dispose();
 
@@ -42,10 +42,10 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task On_a_host_without_IPv6_a_star_stands_for_IPv4()
     {
-        var web = Ports.Free();
+        var web = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "*"), ("strict", 1));
-        config.More = $"[web]\nlisten = *:{web}\ninsecure = no-auth, no-tls\n";
-        await using var pooler = await DcpProcess.StartByAsync(config, command =>
+        config.ExtraSections = $"[web]\nlisten = *:{web}\ninsecure = no-auth, no-tls\n";
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command =>
             ["env", "DOTNET_SYSTEM_NET_DISABLEIPV6=1", .. command]
         );
 
@@ -55,7 +55,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task An_unknown_group_and_a_mode_that_is_none_are_refused()
+    public async Task An_unknown_group_and_an_invalid_mode_are_rejected()
     {
         var group = await Assert.ThrowsAsync<PoolerStartException>(() =>
             DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("unix_socket_group", "no such group")))
@@ -71,7 +71,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
     [Theory]
     [InlineData(1, "0")]
     [InlineData(0, "1")]
-    public async Task A_client_that_says_nothing_is_not_even_accepted_with_tcp_defer_accept(int setting, string logins)
+    public async Task A_silent_client_is_not_accepted_with_tcp_defer_accept(int setting, string logins)
     {
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("tcp_defer_accept", setting))
@@ -81,14 +81,16 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
         // connections must be closed before.
         for (var attempt = 0; ; attempt++)
         {
-            await pooler.UntilAsync("SHOW LISTS", text => text.Contains("login_clients|0\n", StringComparison.Ordinal));
-            var began = Stopwatch.GetTimestamp();
+            await pooler.WaitForConsoleAsync("SHOW LISTS", text =>
+                text.Contains("login_clients|0\n", StringComparison.Ordinal)
+            );
+            var startedAt = Stopwatch.GetTimestamp();
             using TcpClient silent = new();
             await silent.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
             await using var later = await pooler.ConnectAsync();
             Assert.Equal("1", await later.ScalarAsync("select 1"));
             var lists = (await pooler.ConsoleAsync("SHOW LISTS")).EnsureSuccess().Lines;
-            if (setting == 1 && attempt < 50 && Stopwatch.GetElapsedTime(began) > TimeSpan.FromSeconds(0.9))
+            if (setting == 1 && attempt < 50 && Stopwatch.GetElapsedTime(startedAt) > TimeSpan.FromSeconds(0.9))
                 continue;
             Assert.Contains($"login_clients|{logins}", lists);
             return;

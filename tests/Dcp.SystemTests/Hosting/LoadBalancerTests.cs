@@ -15,32 +15,35 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
     private const int Transactions = 5;
 
     [Fact]
-    public async Task One_after_the_other_is_replaced_and_no_transaction_fails()
+    public async Task A_rolling_replacement_of_poolers_fails_no_transaction()
     {
-        int[] ports = [.. Enumerable.Range(0, Poolers).Select(_ => Ports.Free())];
-        int[] pages = [.. ports.Select(_ => Ports.Free())];
+        int[] ports = [.. Enumerable.Range(0, Poolers).Select(_ => Ports.Reserve())];
+        int[] webPorts = [.. ports.Select(_ => Ports.Reserve())];
         var poolers = new PoolerProcess?[Poolers];
         try
         {
             for (var i = 0; i < Poolers; i++)
-                poolers[i] = await StartAsync(ports[i], pages[i]);
-            var port = Ports.Free();
-            await using var balancer = await HaproxyProcess.StartAsync(Balance(port, ports, pages), port);
+                poolers[i] = await StartAsync(ports[i], webPorts[i]);
+            var port = Ports.Reserve();
+            await using var balancer = await HaproxyProcess.StartAsync(
+                FormatHaproxyConfig(port, ports, webPorts),
+                port
+            );
 
-            using CancellationTokenSource over = new();
+            using CancellationTokenSource stopToken = new();
             var done = new int[Clients];
-            Task[] clients = [.. done.Select((_, i) => WorkAsync(port, done, i, over.Token))];
-            await Progress.OfAllAsync(done, clients);
+            Task[] clients = [.. done.Select((_, i) => WorkAsync(port, done, i, stopToken.Token))];
+            await Progress.WaitForAllAsync(done, clients);
             for (var i = 0; i < Poolers; i++)
             {
                 Assert.Equal(0, await poolers[i]!.StopAsync(Signals.Int));
                 await poolers[i]!.DisposeAsync();
-                poolers[i] = await StartAsync(ports[i], pages[i]);
-                await UntilUsedAsync(poolers[i]!);
-                await Progress.OfAllAsync(done, clients);
+                poolers[i] = await StartAsync(ports[i], webPorts[i]);
+                await WaitUntilUsedAsync(poolers[i]!);
+                await Progress.WaitForAllAsync(done, clients);
             }
 
-            await over.CancelAsync();
+            await stopToken.CancelAsync();
             await Task.WhenAll(clients);
         }
         finally
@@ -53,18 +56,18 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
         }
     }
 
-    private Task<PoolerProcess> StartAsync(int port, int page)
+    private Task<PoolerProcess> StartAsync(int port, int webPort)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("shutdown_notice", 6));
-        config.More = $"[web]\nlisten = 127.0.0.1:{page}";
+        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}";
         return DcpProcess.StartAsync(config, port);
     }
 
     /// <summary>The balancer has seen that it is back: a client has come by it.</summary>
-    private static Task UntilUsedAsync(PoolerProcess pooler) =>
-        pooler.UntilAsync("SHOW CLIENTS", clients => clients.Contains("|app|", StringComparison.Ordinal));
+    private static Task WaitUntilUsedAsync(PoolerProcess pooler) =>
+        pooler.WaitForConsoleAsync("SHOW CLIENTS", clients => clients.Contains("|app|", StringComparison.Ordinal));
 
-    private static string Balance(int port, int[] ports, int[] pages) =>
+    private static string FormatHaproxyConfig(int port, int[] ports, int[] webPorts) =>
         $"""
             defaults
                 mode tcp
@@ -80,12 +83,12 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
                 balance leastconn
                 option httpchk GET /ready
                 default-server inter 200ms fall 1 rise 1
-            {string.Join('\n', ports.Select((to, i) => $"    server dcp{i} 127.0.0.1:{to} check port {pages[i]}"))}
+            {string.Join('\n', ports.Select((to, i) => $"    server dcp{i} 127.0.0.1:{to} check port {webPorts[i]}"))}
             """;
 
-    private static async Task WorkAsync(int port, int[] done, int client, CancellationToken over)
+    private static async Task WorkAsync(int port, int[] done, int client, CancellationToken stopToken)
     {
-        while (!over.IsCancellationRequested)
+        while (!stopToken.IsCancellationRequested)
         {
             await using var connection = await Connections.OpenAsync(port, "app", Users.Trust, Users.Password);
             for (var i = 0; i < Transactions; i++)

@@ -11,13 +11,13 @@ public sealed class LostAddressTests(PostgresFixture postgres)
     [Fact]
     public async Task A_port_that_is_taken_at_the_start_is_served_when_it_is_free()
     {
-        int[] ports = [Ports.Free(), Ports.Free()];
-        var web = Ports.Free();
+        int[] ports = [Ports.Reserve(), Ports.Reserve()];
+        var web = Ports.Reserve();
         int[] taken = [.. ports, web];
         var others = Array.ConvertAll(taken, port => new TcpListener(IPAddress.Loopback, port));
         Array.ForEach(others, other => other.Start());
         var config = PoolerConfig.For(postgres.Server);
-        config.More =
+        config.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{ports[1]}\nserver one = 127.0.0.1:{postgres.Port}\n"
             + $"[web]\nlisten = 127.0.0.1:{web}\n";
         await using var pooler = await DcpProcess.StartAsync(config, ports[0]);
@@ -28,7 +28,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
                 pooler.Log,
                 StringComparison.Ordinal
             );
-            Assert.Contains($"listen|127.0.0.1:{port}|", await ProblemsAsync(pooler), StringComparison.Ordinal);
+            Assert.Contains($"listen|127.0.0.1:{port}|", await GetProblemsAsync(pooler), StringComparison.Ordinal);
         }
 
         Assert.Contains($"[web]: cannot listen on 127.0.0.1:{web}: ", pooler.Log, StringComparison.Ordinal);
@@ -49,11 +49,11 @@ public sealed class LostAddressTests(PostgresFixture postgres)
     [InlineData("supervise")]
     public async Task The_file_of_a_Unix_socket_that_was_deleted_comes_back(string verb)
     {
-        using OpenDirectory files = new();
+        using SharedTempDirectory files = new();
         var frontend = files["in"];
         var config = PoolerConfig.For(postgres.Server);
-        config.More = $"[frontend in]\nbind = {frontend}\nserver one = 127.0.0.1:{postgres.Port}\n";
-        await using var pooler = await DcpProcess.StartByAsync(config, command => command, verb: verb);
+        config.ExtraSections = $"[frontend in]\nbind = {frontend}\nserver one = 127.0.0.1:{postgres.Port}\n";
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => command, verb: verb);
         var path = Path.Combine(pooler.Directory, $".s.PGSQL.{pooler.Port}");
 
         foreach (var file in (string[])[path, frontend])
@@ -64,7 +64,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
                 await Task.Delay(20, TestContext.Current.CancellationToken);
         }
 
-        Assert.Equal("1", await AskAsync(pooler));
+        Assert.Equal("1", await QueryAsync(pooler));
         using (Socket client = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
             await client.ConnectAsync(new UnixDomainSocketEndPoint(frontend), TestContext.Current.CancellationToken);
         if (verb != "supervise")
@@ -72,18 +72,18 @@ public sealed class LostAddressTests(PostgresFixture postgres)
 
         // The next process gets a socket that the file leads to, although the one before has made it.
         var before = pooler.Log.Split("process up").Length;
-        Signals.Send(ChildOf(pooler.Pid), Signals.Kill);
+        Signals.Send(FindChild(pooler.Pid), Signals.Kill);
         while (pooler.Log.Split("process up").Length == before)
             await Task.Delay(20, TestContext.Current.CancellationToken);
-        Assert.Equal("1", await AskAsync(pooler));
+        Assert.Equal("1", await QueryAsync(pooler));
     }
 
     [Fact]
     public async Task Files_that_another_user_has_left_hinder_neither_the_start_nor_the_end()
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can leave files for another user");
-        using OpenDirectory files = new();
-        var port = Ports.Free();
+        using SharedTempDirectory files = new();
+        var port = Ports.Reserve();
         var (socket, pidFile) = (files[$".s.PGSQL.{port}"], files["dcp.pid"]);
         using (Socket left = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
         {
@@ -110,13 +110,13 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         Assert.Equal(0, new FileInfo(pidFile).Length);
     }
 
-    private static async Task<string> AskAsync(PoolerProcess pooler) =>
+    private static async Task<string> QueryAsync(PoolerProcess pooler) =>
         (await Tool.PsqlAsync($"host={pooler.Directory} port={pooler.Port} dbname=app user={Users.Trust}", "select 1"))
             .EnsureSuccess()
             .Output.Trim();
 
     /// <summary>The console cannot be reached by TCP.</summary>
-    private static async Task<string> ProblemsAsync(PoolerProcess pooler) =>
+    private static async Task<string> GetProblemsAsync(PoolerProcess pooler) =>
         (
             await Tool.PsqlAsync(
                 $"host={pooler.Directory} port={pooler.Port} dbname=pgbouncer user={Users.Admin}",
@@ -127,7 +127,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
             .Output;
 
     /// <summary>The kernel lists them with the thread that has started them.</summary>
-    private static int ChildOf(int pid) =>
+    private static int FindChild(int pid) =>
         Directory
             .GetDirectories($"/proc/{pid}/task")
             .SelectMany(thread => File.ReadAllText(Path.Combine(thread, "children")).Split(' '))

@@ -11,8 +11,8 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
 {
     private const string InitScript = "/etc/init.d/pgbouncer";
 
-    private readonly OpenDirectory _files = new();
-    private readonly int _port = Ports.Free();
+    private readonly SharedTempDirectory _files = new();
+    private readonly int _port = Ports.Reserve();
     private int _pid;
 
     private string Program => _files["pgbouncer"];
@@ -30,9 +30,9 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     [InlineData("copy")]
     [InlineData("hard link")]
     [InlineData("symbolic link")]
-    public async Task It_starts_reloads_hands_over_and_stops(string how)
+    public async Task Dcp_named_pgbouncer_starts_reloads_hands_over_and_stops(string mode)
     {
-        await InstallAsync(how);
+        await InstallAsync(mode);
         var file = await WriteAsync();
         (await Tool.RunAsync(Program, ["-d", "-q", file])).EnsureSuccess();
         _pid = await ReadPidAsync();
@@ -77,11 +77,11 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     [InlineData("copy")]
     [InlineData("hard link")]
     [InlineData("symbolic link")]
-    public async Task The_distributions_init_script_does_all_that_it_does_with_PgBouncer(string how)
+    public async Task The_distributions_init_script_does_all_that_it_does_with_PgBouncer(string mode)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root starts services");
-        await InstallAsync(how);
-        var script = Place()
+        await InstallAsync(mode);
+        var script = PlaceRegex()
             .Replace(await ReadAsync(InitScript), line => line.Groups[1].Value switch
                 {
                     "DAEMON" => $"DAEMON={Program}",
@@ -108,7 +108,7 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     }
 
     [GeneratedRegex("^(DAEMON|PIDDIR|OPTS)=.*$", RegexOptions.Multiline)]
-    private static partial Regex Place();
+    private static partial Regex PlaceRegex();
 
     private static async Task ServiceAsync(string script, string command) =>
         (await Tool.RunAsync("/bin/sh", ["-c", script, InitScript, command])).EnsureSuccess();
@@ -116,13 +116,13 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     private static Task<string> ReadAsync(string path) =>
         File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
 
-    private async Task InstallAsync(string how)
+    private async Task InstallAsync(string mode)
     {
         await DcpBinary.PathAsync();
         var program = DcpBinary.CopyTo(_files.Path);
-        if (how == "copy")
+        if (mode == "copy")
             DcpBinary.Copy([program], Program);
-        else if (how == "hard link")
+        else if (mode == "hard link")
             (await Tool.RunAsync("ln", [program, Program])).EnsureSuccess();
         else
             File.CreateSymbolicLink(Program, program);

@@ -11,23 +11,23 @@ public sealed class ReadmeTests(PostgresFixture postgres)
     {
         await using (var admin = await postgres.ConnectAsync(user: Users.Admin))
             await admin.ExecuteAsync("create role app login password 'secret'");
-        var port = Ports.Free();
-        var blocks = await BlocksAsync(port);
+        var port = Ports.Reserve();
+        var blocks = await ReadCodeBlocksAsync(port);
         await using (var fromUrl = await ServeAsync(blocks[0], port))
-            Assert.Contains("(1 row)", await AskAsync(blocks[1]), StringComparison.Ordinal);
+            Assert.Contains("(1 row)", await RunBlockAsync(blocks[1]), StringComparison.Ordinal);
 
-        port = Ports.Free();
-        blocks = await BlocksAsync(port);
+        port = Ports.Reserve();
+        blocks = await ReadCodeBlocksAsync(port);
         await using var fromFile = await ServeAsync(blocks[2], port);
-        Assert.Contains("(1 row)", await AskAsync(blocks[1]), StringComparison.Ordinal);
-        Assert.Contains(" cl_waiting ", await AskAsync(blocks[3]), StringComparison.Ordinal);
+        Assert.Contains("(1 row)", await RunBlockAsync(blocks[1]), StringComparison.Ordinal);
+        Assert.Contains(" cl_waiting ", await RunBlockAsync(blocks[3]), StringComparison.Ordinal);
     }
 
     private static Task<PoolerProcess> ServeAsync(string block, int port)
     {
         // The shell makes way for dcp, which the test's signals are for.
         var script = block.Replace("./dcp serve", "exec \"$0\" serve", StringComparison.Ordinal);
-        return DcpProcess.StartByAsync(
+        return DcpProcess.StartWithCommandAsync(
             new PoolerConfig(),
             command =>
                 [
@@ -42,10 +42,10 @@ public sealed class ReadmeTests(PostgresFixture postgres)
         );
     }
 
-    private static async Task<string> AskAsync(string block) =>
+    private static async Task<string> RunBlockAsync(string block) =>
         (await Tool.RunAsync("/bin/sh", ["-e", "-c", block])).EnsureSuccess().Output;
 
-    private async Task<IReadOnlyList<string>> BlocksAsync(int port)
+    private async Task<IReadOnlyList<string>> ReadCodeBlocksAsync(int port)
     {
         var text = await File.ReadAllTextAsync(
             Path.Combine(DcpBinary.Root, "README.md"),

@@ -19,7 +19,9 @@ public sealed class ReloadScriptTests(PostgresFixture postgres)
 
         await pooler.RewriteAsync(PoolerConfig.For(postgres.Server, ("pool_mode", "statement")));
         (await ReloadAsync(pooler, file)).EnsureSuccess();
-        await pooler.UntilAsync("SHOW CONFIG", text => text.Contains("pool_mode|statement", StringComparison.Ordinal));
+        await pooler.WaitForConsoleAsync("SHOW CONFIG", text =>
+            text.Contains("pool_mode|statement", StringComparison.Ordinal)
+        );
     }
 
     private static async Task<ToolResult> ReloadAsync(PoolerProcess pooler, string file)

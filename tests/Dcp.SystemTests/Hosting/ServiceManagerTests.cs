@@ -26,16 +26,16 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         os.execvp(command[0], command)
         """;
 
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
 
     public void Dispose() => _files.Dispose();
 
     [Theory]
     [InlineData("io_uring")]
     [InlineData("sockets")]
-    public async Task Sockets_of_the_service_manager_take_the_place_of_its_own(string transport)
+    public async Task Sockets_of_the_service_manager_replace_the_configured_ones(string transport)
     {
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         var path = _files["activated"];
 
         // The file's addresses are ignored with inherited sockets.
@@ -45,7 +45,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
             ("listen_addr", "192.0.2.1"),
             ("unix_socket_dir", _files["no such directory"])
         );
-        await using var pooler = await DcpProcess.StartByAsync(
+        await using var pooler = await DcpProcess.StartWithCommandAsync(
             config,
             command => ["/usr/bin/python3", "-c", Activate, $"{port}", path, .. command],
             port
@@ -66,12 +66,12 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Its_sockets_stay_its_own_when_another_process_takes_over()
+    public async Task The_service_manager_s_sockets_survive_a_takeover()
     {
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         var path = _files[$".s.PGSQL.{port}"];
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "192.0.2.1"), ("unix_socket_dir", _files.Path));
-        await using var old = await DcpProcess.StartByAsync(
+        await using var old = await DcpProcess.StartWithCommandAsync(
             config,
             command => ["/usr/bin/python3", "-c", Activate, $"{port}", path, .. command],
             port
@@ -93,18 +93,18 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         using Socket socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));
         File.SetUnixFileMode(path, (UnixFileMode)0b110_110_110);
-        await using var pooler = await DcpProcess.StartByAsync(PoolerConfig.For(postgres.Server), command =>
+        await using var pooler = await DcpProcess.StartWithCommandAsync(PoolerConfig.For(postgres.Server), command =>
             ["env", $"NOTIFY_SOCKET={path}", .. command]
         );
 
-        Assert.Equal("READY=1", await HearAsync(socket));
+        Assert.Equal("READY=1", await ReceiveAsync(socket));
         pooler.Signal(Signals.Hup);
-        var reloading = (await HearAsync(socket)).Split('\n');
+        var reloading = (await ReceiveAsync(socket)).Split('\n');
         Assert.Equal("RELOADING=1", reloading[0]);
         Assert.True(long.Parse(reloading[1]["MONOTONIC_USEC=".Length..], CultureInfo.InvariantCulture) > 0);
-        Assert.Equal("READY=1", await HearAsync(socket));
+        Assert.Equal("READY=1", await ReceiveAsync(socket));
         pooler.Signal(Signals.Int);
-        Assert.Equal("STOPPING=1", await HearAsync(socket));
+        Assert.Equal("STOPPING=1", await ReceiveAsync(socket));
         Assert.Equal(0, await pooler.WaitForExitAsync());
     }
 
@@ -116,21 +116,21 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         socket.Bind(new UnixDomainSocketEndPoint(path));
         File.SetUnixFileMode(path, (UnixFileMode)0b110_110_110);
         var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _files.Path));
-        await using var old = await DcpProcess.StartByAsync(config, command =>
+        await using var old = await DcpProcess.StartWithCommandAsync(config, command =>
             ["env", $"NOTIFY_SOCKET={path}", .. command]
         );
-        Assert.Equal("READY=1", await HearAsync(socket));
+        Assert.Equal("READY=1", await ReceiveAsync(socket));
 
-        await using var successor = await DcpProcess.StartByAsync(
+        await using var successor = await DcpProcess.StartWithCommandAsync(
             config,
             command => ["env", $"NOTIFY_SOCKET={path}", .. command, "-R"],
             old.Port
         );
-        Assert.Equal($"READY=1\nMAINPID={successor.Pid}", await HearAsync(socket));
+        Assert.Equal($"READY=1\nMAINPID={successor.Pid}", await ReceiveAsync(socket));
         Assert.Equal(0, await old.WaitForExitAsync());
     }
 
-    private static async Task<string> HearAsync(Socket socket)
+    private static async Task<string> ReceiveAsync(Socket socket)
     {
         var buffer = new byte[1000];
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -8,29 +8,29 @@ public sealed class UrlTests(PostgresFixture postgres)
     [Fact]
     public async Task The_password_is_required_and_leaves_the_process_list()
     {
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         var url = $"postgresql://{Users.Scram}:{Uri.EscapeDataString(Users.Password)}@127.0.0.1:{postgres.Port}/app";
         string[] variables = [$"DCP_LISTEN_PORT={port}", $"DCP_ADMIN_USERS={Users.Scram}", "DCP_UNIX_SOCKET_DIR="];
-        await using var pooler = await DcpProcess.StartByAsync(
+        await using var pooler = await DcpProcess.StartWithCommandAsync(
             new PoolerConfig(),
             command => ["env", .. variables, command[0], "serve", url],
             port
         );
 
-        Assert.Equal(["1"], (await AskAsync("app", "select 1")).EnsureSuccess().Lines);
-        var refused = await Tool.PsqlAsync(pooler.Conninfo("app", Users.Scram), "select 1", password: "wrong");
-        Assert.Contains("authentication failed", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(["1"], (await QueryAsync("app", "select 1")).EnsureSuccess().Lines);
+        var rejected = await Tool.PsqlAsync(pooler.Conninfo("app", Users.Scram), "select 1", password: "wrong");
+        Assert.Contains("authentication failed", rejected.Error, StringComparison.Ordinal);
         Assert.Contains(
             $"listen_port|{port}|DCP_LISTEN_PORT",
-            (await AskAsync("pgbouncer", "RELOAD; SHOW DCP_CONFIG")).Lines
+            (await QueryAsync("pgbouncer", "RELOAD; SHOW DCP_CONFIG")).Lines
         );
-        Assert.Equal(["1"], (await AskAsync("app", "select 1")).EnsureSuccess().Lines);
+        Assert.Equal(["1"], (await QueryAsync("app", "select 1")).EnsureSuccess().Lines);
 
         var words = await File.ReadAllTextAsync($"/proc/{pooler.Pid}/cmdline", TestContext.Current.CancellationToken);
         Assert.EndsWith("dcp\0serve\0", words, StringComparison.Ordinal);
         Assert.DoesNotContain("sesame", pooler.Log, StringComparison.Ordinal);
 
-        Task<ToolResult> AskAsync(string database, string sql) =>
+        Task<ToolResult> QueryAsync(string database, string sql) =>
             Tool.PsqlAsync(pooler.Conninfo(database, Users.Scram), sql, password: Users.Password);
     }
 
@@ -38,7 +38,7 @@ public sealed class UrlTests(PostgresFixture postgres)
     [InlineData(1, "command line: error: not a PostgreSQL URL", "check", "jdbc:postgresql://db/app?password=hunter2")]
     [InlineData(1, "command line: error: not a PostgreSQL URL", "serve", "host=db password=hunter2")]
     [InlineData(2, "either a configuration file or a URL", "serve", "dcp.ini", "postgresql://app:hunter2@db/app")]
-    public async Task A_mistake_does_not_show_the_password(int code, string expected, params string[] words)
+    public async Task An_error_does_not_show_the_password(int code, string expected, params string[] words)
     {
         var result = await DcpProcess.RunAsync(words);
 

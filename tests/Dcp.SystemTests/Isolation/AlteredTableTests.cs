@@ -8,7 +8,8 @@ namespace Dcp.SystemTests.Isolation;
 /// after which it prepares the statement again: otherwise it would read the new rows as wrong data. Another server must
 /// not answer if the client's own one would have refused.
 /// </summary>
-public sealed class AlteredTableTests(PostgresFixture postgres, TwoServers servers) : IClassFixture<TwoServers>
+public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture servers)
+    : IClassFixture<TwoServerFixture>
 {
     private const string Statement = "mine";
 
@@ -79,47 +80,53 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServers serve
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public async Task A_prepared_statement_whose_columns_have_changed_is_refused(
+    public async Task A_prepared_statement_whose_columns_have_changed_is_rejected(
         string before,
         string query,
         string change
     )
     {
-        var expected = await PlayAsync(postgres.Port, before, query, change, pastThePooler: false);
+        var expected = await RunScenarioAsync(postgres.Port, before, query, change, bypassesPooler: false);
         Assert.StartsWith("error 0A000", expected[0], StringComparison.Ordinal);
 
         // The change comes from another client of the pooler, or from a direct connection that the pooler does not see.
-        Assert.Equal(expected, await PlayAsync(servers.Port, before, query, change, pastThePooler: false));
-        Assert.Equal(expected, await PlayAsync(servers.Port, before, query, change, pastThePooler: true));
+        Assert.Equal(expected, await RunScenarioAsync(servers.Port, before, query, change, bypassesPooler: false));
+        Assert.Equal(expected, await RunScenarioAsync(servers.Port, before, query, change, bypassesPooler: true));
     }
 
     /// <summary>
     /// The client's answers when it runs its statement after the change, and after it has prepared it again.
     /// </summary>
-    private async Task<List<string>> PlayAsync(int port, string before, string query, string change, bool pastThePooler)
+    private async Task<List<string>> RunScenarioAsync(
+        int port,
+        string before,
+        string query,
+        string change,
+        bool bypassesPooler
+    )
     {
         var database = await servers.EmptyDatabaseAsync();
         using var client = await RawClient.LogInAsync(port, database, Users.Trust);
         using var other = await RawClient.LogInAsync(port, database, Users.Trust);
-        using var changer = await RawClient.LogInAsync(pastThePooler ? postgres.Port : port, database, Users.Trust);
-        Assert.Empty(await client.AskAsync(before));
-        var prepare = Request.Of("prepare", 1, Say.Parse(Statement, query), Say.Describe(Statement), Say.Sync);
-        var run = Request.Of("run", 1, Say.Bind(Statement), Say.Execute, Say.Sync);
-        Assert.Empty(await client.AskAsync(prepare));
-        Assert.Single(await client.AskAsync(run));
+        using var changer = await RawClient.LogInAsync(bypassesPooler ? postgres.Port : port, database, Users.Trust);
+        Assert.Empty(await client.QueryAsync(before));
+        var prepare = Request.Create("prepare", 1, Send.Parse(Statement, query), Send.Describe(Statement), Send.Sync);
+        var run = Request.Create("run", 1, Send.Bind(Statement), Send.Execute, Send.Sync);
+        Assert.Empty(await client.QueryAsync(prepare));
+        Assert.Single(await client.QueryAsync(run));
 
-        Assert.Empty(await changer.AskAsync(change));
+        Assert.Empty(await changer.QueryAsync(change));
         // The server that the client had is taken: it gets the other one.
-        await other.AskAsync("begin");
-        await other.AskAsync("select 1");
+        await other.QueryAsync("begin");
+        await other.QueryAsync("select 1");
 
         return
         [
-            .. await client.AskAsync(run),
-            .. await client.AskAsync(run),
-            .. await client.AskAsync(Request.Of("close", 1, Say.Close(Statement), Say.Sync)),
-            .. await client.AskAsync(prepare),
-            .. await client.AskAsync(run),
+            .. await client.QueryAsync(run),
+            .. await client.QueryAsync(run),
+            .. await client.QueryAsync(Request.Create("close", 1, Send.Close(Statement), Send.Sync)),
+            .. await client.QueryAsync(prepare),
+            .. await client.QueryAsync(run),
         ];
     }
 }

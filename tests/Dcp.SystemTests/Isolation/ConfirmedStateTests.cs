@@ -14,7 +14,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         + "create function reset_tenant() returns void language plpgsql as $$begin reset app.tenant; end$$;"
         + "create function reset_all() returns void language plpgsql as $$begin reset all; end$$";
 
-    public static MatrixTheoryData<string, string, string> Clearings =>
+    public static MatrixTheoryData<string, string, string> ClearingCases =>
         new(
             ["", "nobody"],
             ["-c work_mem=5MB", "-c app.tenant=acme"],
@@ -28,12 +28,16 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     public static TheoryData<int> Newest => PostgresVersions.ForLongTests;
 
     [Theory]
-    [MemberData(nameof(Clearings))]
-    public Task An_empty_value_is_a_value_and_only_a_reset_is_none(string usual, string options, string statements) =>
+    [MemberData(nameof(ClearingCases))]
+    public Task An_empty_value_is_tracked_and_only_a_reset_removes_it(
+        string defaultValue,
+        string options,
+        string statements
+    ) =>
         RunAsync(
             $"""
             {Functions}
-            admin: {(usual.Length == 0 ? "select" : $"alter database $db set app.tenant = '{usual}'")}
+            admin: {(defaultValue.Length == 0 ? "select" : $"alter database $db set app.tenant = '{defaultValue}'")}
             a logs in with {options}
             b: set app.tenant = 'b'; reset app.tenant
             {string.Join(
@@ -55,7 +59,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         );
 
     [Fact]
-    public Task No_role_is_a_choice_if_the_login_has_a_default_role() =>
+    public Task SET_ROLE_NONE_is_tracked_if_the_login_has_a_default_role() =>
         RunAsync(
             $"""
             admin: create role $db; grant $db to {Users.Trust}; alter role {Users.Trust} in database $db set role = $db
@@ -85,7 +89,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             """
         );
 
-    /// <summary>The second call finds dcp's question prepared, so it may be sent before the commit.</summary>
+    /// <summary>The second call finds dcp's probe prepared, so it may be sent before the commit.</summary>
     [Theory]
     [InlineData("perform set_config('app.tenant', t, false)")]
     [InlineData("perform set_config('app.tenant', t, false); raise notice 'done'")]
@@ -237,19 +241,19 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         );
         using var old = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         using var exempt = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
-        await old.AskAsync("create table notes(n int)");
-        await exempt.AskAsync("set default_transaction_read_only = off");
+        await old.QueryAsync("create table notes(n int)");
+        await exempt.QueryAsync("set default_transaction_read_only = off");
         foreach (var freeze in (string[])["on", "off"])
         {
-            await admin.AskAsync($"alter system set default_transaction_read_only = {freeze}");
-            do await admin.AskAsync(reload);
-            while ((await old.AskAsync("show default_transaction_read_only"))[0] != freeze);
+            await admin.QueryAsync($"alter system set default_transaction_read_only = {freeze}");
+            do await admin.QueryAsync(reload);
+            while ((await old.QueryAsync("show default_transaction_read_only"))[0] != freeze);
 
             using var fresh = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
             foreach (var client in (RawClient[])[exempt, old, fresh, exempt, old])
             {
                 var expected = client == exempt ? "off" : freeze;
-                Assert.Equal(expected == "on" ? 1 : 0, (await client.AskAsync("insert into notes values (1)")).Count);
+                Assert.Equal(expected == "on" ? 1 : 0, (await client.QueryAsync("insert into notes values (1)")).Count);
                 Assert.Equal(expected, client.Parameters["default_transaction_read_only"]);
             }
         }
@@ -295,7 +299,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         var database = $"statistics_{Guid.NewGuid():N}";
         await server.CreateDatabaseAsync(database);
         using var admin = await RawClient.LogInAsync(server.Port, database, Users.Admin);
-        await admin.AskAsync($"create extension pg_stat_statements; {Functions["admin: ".Length..]}");
+        await admin.QueryAsync($"create extension pg_stat_statements; {Functions["admin: ".Length..]}");
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
         using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
         var texts =
@@ -303,28 +307,28 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         List<string> before = [];
         for (var i = 0; i < 20; i++)
         {
-            before = i == 10 ? await admin.AskAsync(texts) : before;
+            before = i == 10 ? await admin.QueryAsync(texts) : before;
             using var client = await RawClient.LogInAsync(
                 pooler.Port,
                 database,
                 Users.Trust,
                 new KeyValuePair<string, string>("application_name", $"secret{i}")
             );
-            await client.AskAsync(
-                Request.Of(
+            await client.QueryAsync(
+                Request.Create(
                     "bound",
                     1,
-                    Wire.Say.Parse("", "select set_config('app.key', $1, false)"),
-                    Wire.Say.Bind("", $"secret{i}"),
-                    Wire.Say.Execute,
-                    Wire.Say.Sync
+                    Wire.Send.Parse("", "select set_config('app.key', $1, false)"),
+                    Wire.Send.Bind("", $"secret{i}"),
+                    Wire.Send.Execute,
+                    Wire.Send.Sync
                 )
             );
-            await other.AskAsync("select run('select 1')");
-            Assert.Equal([$"secret{i}"], await client.AskAsync("show app.key"));
+            await other.QueryAsync("select run('select 1')");
+            Assert.Equal([$"secret{i}"], await client.QueryAsync("show app.key"));
         }
 
-        var after = await admin.AskAsync(texts);
+        var after = await admin.QueryAsync(texts);
         Assert.DoesNotContain(after, text => text.Contains("secret", StringComparison.Ordinal));
         Assert.DoesNotContain(after.Except(before), text =>
             text.Contains("set", StringComparison.OrdinalIgnoreCase) && text.Length < 200

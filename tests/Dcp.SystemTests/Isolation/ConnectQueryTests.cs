@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 public sealed class ConnectQueryTests(PostgresFixture postgres)
 {
-    private static readonly string[] s_deeds =
+    private static readonly string[] s_statements =
     [
         "select 1",
         "explain select 1",
@@ -26,7 +26,7 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
     [Fact]
     public async Task Settings_of_the_connect_query_outlast_what_clients_do()
     {
-        Through.SkipUnlessShared();
+        ConnectionPath.SkipUnlessShared();
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
             await admin.ExecuteAsync(
@@ -34,26 +34,26 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
             );
         // An entry for each deed, and so a server of its own.
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1));
-        for (var i = 0; i < s_deeds.Length; i++)
+        for (var i = 0; i < s_statements.Length; i++)
             config.Databases[$"shop{i}"] =
                 $"host=127.0.0.1 port={postgres.Port} dbname={database} connect_query='set search_path = shop; set app.place = ''here'''";
         await using var pooler = await DcpProcess.StartAsync(config);
 
         List<string> lost = [];
-        for (var i = 0; i < s_deeds.Length; i++)
+        for (var i = 0; i < s_statements.Length; i++)
         {
             using var one = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
             using var two = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
-            await one.AskAsync(s_deeds[i]);
-            var seen = string.Join(
+            await one.QueryAsync(s_statements[i]);
+            var actual = string.Join(
                 ", ",
                 [
-                    .. await two.AskAsync("select count(*) from orders"),
-                    .. await two.AskAsync("select current_setting('app.place', true)"),
+                    .. await two.QueryAsync("select count(*) from orders"),
+                    .. await two.QueryAsync("select current_setting('app.place', true)"),
                 ]
             );
-            if (seen != "0, here")
-                lost.Add($"{s_deeds[i]}: {seen}");
+            if (actual != "0, here")
+                lost.Add($"{s_statements[i]}: {actual}");
         }
 
         Assert.True(
@@ -69,16 +69,16 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
     [InlineData("reset search_path")]
     public async Task A_client_that_resets_its_session_goes_back_to_the_connect_query(string reset)
     {
-        Through.SkipUnlessShared();
+        ConnectionPath.SkipUnlessShared();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1));
         config.Databases["shop"] =
             $"host=127.0.0.1 port={postgres.Port} dbname=app connect_query='set search_path = shop'";
         await using var pooler = await DcpProcess.StartAsync(config);
         using var client = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
 
-        await client.AskAsync("set search_path = public");
-        await client.AskAsync(reset);
+        await client.QueryAsync("set search_path = public");
+        await client.QueryAsync(reset);
 
-        Assert.Equal(["shop"], await client.AskAsync("show search_path"));
+        Assert.Equal(["shop"], await client.QueryAsync("show search_path"));
     }
 }

@@ -1,5 +1,5 @@
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>Classes that share one stage, and so run one after the other.</summary>
-[CollectionDefinition(nameof(IsolationStage))]
-public sealed class IsolationCollection : ICollectionFixture<IsolationStage>;
+/// <summary>Classes that share one fixture, and so run one after the other.</summary>
+[CollectionDefinition(nameof(IsolationFixture))]
+public sealed class IsolationCollection : ICollectionFixture<IsolationFixture>;

@@ -3,11 +3,11 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
-/// Ways by which state has reached other clients before. A client says the lines, one after another, and leaves; the
-/// next one looks.
+/// Vectors by which state has reached other clients before. A client sends the lines, one after another, and
+/// disconnects; the next one checks its session.
 /// </summary>
-[Collection(nameof(IsolationStage))]
-public sealed class KnownLeakTests(IsolationStage stage)
+[Collection(nameof(IsolationFixture))]
+public sealed class KnownLeakTests(IsolationFixture fixture)
 {
     /// <summary>
     /// Placeholder for a comment that is longer than the part of a statement that poolers search or keep.
@@ -25,7 +25,7 @@ public sealed class KnownLeakTests(IsolationStage stage)
     [InlineData("create temp table tt(a int) PADDING")]
     [InlineData("listen abc PADDING")]
     [InlineData("prepare abc as select 1 PADDING")]
-    public Task Settings_of_a_long_text_end_with_their_client(string sql) => LeaveAndLookAsync(sql);
+    public Task Settings_of_a_long_text_end_with_their_client(string sql) => AssertNoLeakAsync(sql);
 
     [Theory]
     [InlineData("begin; set NAME = 'acme'; commit")]
@@ -40,7 +40,7 @@ public sealed class KnownLeakTests(IsolationStage stage)
     [InlineData(
         "create or replace function shop.known_too() returns text language sql as $$ select set_config('NAME', 'acme', false) $$\nselect shop.known_too()"
     )]
-    public Task A_tenant_is_gone_with_its_client(string sql) => LeaveAndLookAsync(sql);
+    public Task A_tenant_setting_ends_with_its_client(string sql) => AssertNoLeakAsync(sql);
 
     /// <summary>The client's own operators and functions must not influence the pooler's queries.</summary>
     [Theory]
@@ -48,7 +48,7 @@ public sealed class KnownLeakTests(IsolationStage stage)
     [InlineData("do $$ begin perform pg_advisory_lock(77); end $$")]
     [InlineData("do $$ begin perform set_config('NAME', 'acme', false); end $$")]
     public Task A_client_cannot_hide_what_it_leaves_behind_its_own_operators(string sql) =>
-        LeaveAndLookAsync(
+        AssertNoLeakAsync(
             $"""
             drop schema if exists o cascade; create schema o
             create function o.no(text, text) returns bool language sql as 'select false'
@@ -66,37 +66,41 @@ public sealed class KnownLeakTests(IsolationStage stage)
     [Fact]
     public async Task Settings_of_a_new_function_end_with_their_client()
     {
-        await stage.ChangeDirectlyAsync(
+        await fixture.ChangeDirectlyAsync(
             "create or replace function shop.newcomer() returns int language sql as 'select 1'"
         );
-        await LeaveAndLookAsync("select shop.newcomer()");
-        await stage.ChangeDirectlyAsync(
+        await AssertNoLeakAsync("select shop.newcomer()");
+        await fixture.ChangeDirectlyAsync(
             "create or replace function shop.newcomer() returns int language plpgsql as 'begin set work_mem = 12345; return 1; end'"
         );
-        await LeaveAndLookAsync("select shop.newcomer()");
+        await AssertNoLeakAsync("select shop.newcomer()");
     }
 
-    private async Task LeaveAndLookAsync(string sql)
+    private async Task AssertNoLeakAsync(string sql)
     {
-        var text = sql.Replace(Name, stage.FreshName(), StringComparison.Ordinal)
+        var text = sql.Replace(Name, fixture.NextCustomName(), StringComparison.Ordinal)
             .Replace(Padding, $"/* {new string('x', 33_000)} */", StringComparison.Ordinal);
-        using var before = await stage.NewcomerAsync(Users.Trust);
-        await using (var client = await stage.ConnectAsync(Users.Trust))
+        using var before = await fixture.ConnectNewClientAsync(Users.Trust);
+        await using (var client = await fixture.ConnectAsync(Users.Trust))
         {
             foreach (var line in text.Split('\n'))
-                Assert.Equal("", await client.TellAsync(Request.Query(line)));
-            await client.Pooled.LeaveAsync();
+                Assert.Equal("", await client.SendToBothAsync(Request.Query(line)));
+            await client.Pooled.TerminateAsync();
         }
 
         List<string> differences = [];
-        using var after = await stage.NewcomerAsync(Users.Trust);
+        using var after = await fixture.ConnectNewClientAsync(Users.Trust);
         foreach (var other in (RawClient[])[before, after])
-            differences.Add((await Look.TakeAsync(other, stage.Names)).Against(stage.Fresh(Users.Trust)));
+            differences.Add(
+                (await ObservedSession.CaptureAsync(other, fixture.CustomNameCount)).Diff(
+                    fixture.GetFreshSession(Users.Trust)
+                )
+            );
         if (differences.Any(difference => difference.Length > 0))
-            await stage.StartAnewAsync();
+            await fixture.RestartAsync();
         Assert.True(
             differences.All(difference => difference.Length == 0),
-            $"After\n{Spelling.Shorten(text)}\nanother client sees\n{string.Join('\n', differences)}"
+            $"After\n{SqlSpelling.Shorten(text)}\nanother client sees\n{string.Join('\n', differences)}"
         );
     }
 }

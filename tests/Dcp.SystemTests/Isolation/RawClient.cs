@@ -9,25 +9,25 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>A client that sends bytes as they are, in whatever pieces, and reads answers as lines of text.</summary>
 internal sealed class RawClient : IDisposable
 {
-    /// <summary>The last line of an answer when there will be no other.</summary>
-    public const string Ended = "the connection ended";
+    /// <summary>The last line of a response when there will be no other.</summary>
+    public const string ConnectionEnded = "the connection ended";
 
-    private const int LongestMessage = 64 * 1024 * 1024;
+    private const int MaxMessageLength = 64 * 1024 * 1024;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly MessageAssembler _assembler = new(LongestMessage);
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly byte[] _buffer = new byte[64 * 1024];
-    private List<string> _answer = [];
-    private int _ready;
+    private List<string> _response = [];
+    private int _readyCount;
 
     /// <summary>
     /// The reported parameters with their last values, without those that describe the pooler itself.
     /// </summary>
     public SortedDictionary<string, string> Parameters { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The last answer left a transaction open, or a failed one.</summary>
+    /// <summary>The last response left a transaction open, or a failed one.</summary>
     public bool IsInTransaction { get; private set; }
 
     /// <summary>Logs in as a user with trust authentication.</summary>
@@ -55,24 +55,24 @@ internal sealed class RawClient : IDisposable
             [new("user", user), new("database", database), .. startup]
         );
         await client.SendAsync(packet.WrittenMemory);
-        var answer = await client.HearAsync(1);
-        Assert.True(answer.Count == 0, $"{user} cannot log in: {string.Join(", ", answer)}");
+        var response = await client.ReceiveAsync(1);
+        Assert.True(response.Count == 0, $"{user} cannot log in: {string.Join(", ", response)}");
         return client;
     }
 
-    /// <summary>Sends messages, and waits for all their answers.</summary>
-    public async Task<List<string>> AskAsync(Request request)
+    /// <summary>Sends messages, and waits for all their responses.</summary>
+    public async Task<List<string>> QueryAsync(Request request)
     {
         await SendAsync(request);
-        return await HearAsync(request.Answers);
+        return await ReceiveAsync(request.ResponseCount);
     }
 
-    public Task<List<string>> AskAsync(string sql) => AskAsync(Request.Query(sql));
+    public Task<List<string>> QueryAsync(string sql) => QueryAsync(Request.Query(sql));
 
     public async Task SendAsync(Request request)
     {
         var sent = 0;
-        foreach (var cut in request.Cuts.Order().Append(request.Bytes.Length))
+        foreach (var cut in request.SplitPoints.Order().Append(request.Bytes.Length))
         {
             await SendAsync(request.Bytes.AsMemory(sent..cut));
             sent = cut;
@@ -82,11 +82,11 @@ internal sealed class RawClient : IDisposable
     /// <summary>
     /// Rows, tags and errors up to so many ReadyForQuery. The end of the connection is a line as well, the last one.
     /// </summary>
-    public async Task<List<string>> HearAsync(int answers)
+    public async Task<List<string>> ReceiveAsync(int responseCount)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Patience);
-        while (_ready < answers)
+        limit.CancelAfter(ResponseTimeout);
+        while (_readyCount < responseCount)
         {
             var length = 0;
             try
@@ -99,33 +99,33 @@ internal sealed class RawClient : IDisposable
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"No answer any more after: {string.Join(", ", _answer)}");
+                Assert.Fail($"No answer any more after: {string.Join(", ", _response)}");
             }
 
             if (length == 0)
             {
-                _answer.Add(Ended);
+                _response.Add(ConnectionEnded);
                 break;
             }
 
-            Note(_buffer.AsSpan(0, length));
+            HandleInput(_buffer.AsSpan(0, length));
         }
 
-        _ready -= answers;
-        var answer = _answer;
-        _answer = [];
-        return answer;
+        _readyCount -= responseCount;
+        var response = _response;
+        _response = [];
+        return response;
     }
 
     /// <summary>
-    /// Says goodbye, and waits until the other side has gone: a server of its own is free of it then.
+    /// Sends Terminate, and waits until the other side has closed. Its server is free then.
     /// </summary>
-    public async Task LeaveAsync()
+    public async Task TerminateAsync()
     {
-        ArrayBufferWriter<byte> goodbye = new();
-        FrontendMessages.WriteTerminate(goodbye);
-        await SendAsync(goodbye.WrittenMemory);
-        await HearAsync(int.MaxValue);
+        ArrayBufferWriter<byte> terminate = new();
+        FrontendMessages.WriteTerminate(terminate);
+        await SendAsync(terminate.WrittenMemory);
+        await ReceiveAsync(int.MaxValue);
         Dispose();
     }
 
@@ -148,7 +148,7 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    private void Note(ReadOnlySpan<byte> bytes)
+    private void HandleInput(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
         {
@@ -157,29 +157,29 @@ internal sealed class RawClient : IDisposable
             if (result == AssembleResult.NeedMore)
                 continue;
             Assert.Equal(AssembleResult.Message, result);
-            Note((BackendCode)type, body);
+            HandleInput((BackendCode)type, body);
         }
     }
 
-    private void Note(BackendCode code, ReadOnlySpan<byte> body)
+    private void HandleInput(BackendCode code, ReadOnlySpan<byte> body)
     {
         switch (code)
         {
             case BackendCode.ReadyForQuery:
-                _ready++;
+                _readyCount++;
                 IsInTransaction = body[0] != (byte)TransactionStatus.Idle;
                 break;
             case BackendCode.DataRow when DataRowMessage.TryParse(body, out var row):
-                _answer.Add(Row(row));
+                _response.Add(FormatRow(row));
                 break;
             case BackendCode.CopyData:
-                _answer.Add(Encoding.UTF8.GetString(body).TrimEnd('\n'));
+                _response.Add(Encoding.UTF8.GetString(body).TrimEnd('\n'));
                 break;
             case BackendCode.FunctionCallResponse:
-                _answer.Add(Encoding.UTF8.GetString(body[4..]));
+                _response.Add(Encoding.UTF8.GetString(body[4..]));
                 break;
             case BackendCode.ErrorResponse when ErrorFields.TryParse(body, out var error):
-                _answer.Add($"error {error!.SqlState}: {error.Message}");
+                _response.Add($"error {error!.SqlState}: {error.Message}");
                 break;
             case BackendCode.ParameterStatus
                 when ParameterStatusMessage.TryParse(body, out var parameter)
@@ -189,7 +189,7 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    private static string Row(DataRowMessage row)
+    private static string FormatRow(DataRowMessage row)
     {
         List<string> values = [];
         foreach (var value in row.Values)

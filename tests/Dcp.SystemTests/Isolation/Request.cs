@@ -4,21 +4,25 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>Messages that are sent together.</summary>
-/// <param name="Story">Description for error messages.</param>
-/// <param name="Answers">Number of ReadyForQuery messages in the answer.</param>
-internal sealed record Request(string Story, byte[] Bytes, int Answers)
+/// <param name="Description">Description for error messages.</param>
+/// <param name="ResponseCount">Number of ReadyForQuery messages in the response.</param>
+internal sealed record Request(string Description, byte[] Bytes, int ResponseCount)
 {
     /// <summary>Positions at which the bytes are divided into pieces, which are sent one by one.</summary>
-    public int[] Cuts { get; init; } = [];
+    public int[] SplitPoints { get; init; } = [];
 
-    public static Request Query(string sql) => Of(sql, 1, Say.Query(sql));
+    public static Request Query(string sql) => Create(sql, 1, Send.Query(sql));
 
-    public static Request Of(string story, int answers, params IEnumerable<Action<IBufferWriter<byte>>> messages)
+    public static Request Create(
+        string description,
+        int responseCount,
+        params IEnumerable<Action<IBufferWriter<byte>>> messages
+    )
     {
         ArrayBufferWriter<byte> output = new();
         foreach (var message in messages)
             message(output);
-        return new(story, output.WrittenSpan.ToArray(), answers);
+        return new(description, output.WrittenSpan.ToArray(), responseCount);
     }
 
     /// <summary>All of them in one go, as one request.</summary>
@@ -26,9 +30,9 @@ internal sealed record Request(string Story, byte[] Bytes, int Answers)
     {
         Request[] all = [.. requests];
         return new(
-            string.Join("  »  ", all.Select(one => one.Story)),
+            string.Join("  »  ", all.Select(one => one.Description)),
             [.. all.SelectMany(one => one.Bytes)],
-            all.Sum(one => one.Answers)
+            all.Sum(one => one.ResponseCount)
         );
     }
 }

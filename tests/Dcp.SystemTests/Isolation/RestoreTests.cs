@@ -36,7 +36,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
         );
 
     [Fact]
-    public Task A_revoked_setting_is_refused_to_new_clients() =>
+    public Task A_revoked_setting_is_rejected_for_new_clients() =>
         RunAsync(
             $"""
             admin: {Role}; grant set on parameter session_replication_role to $db
@@ -185,7 +185,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
         );
 
     [Fact]
-    public Task A_statement_keeps_its_moment_and_outlives_a_missing_table() =>
+    public Task A_statement_keeps_its_parse_time_and_outlives_a_missing_table() =>
         RunAsync(
             """
             a: create table notes(n int); prepare notes as table notes

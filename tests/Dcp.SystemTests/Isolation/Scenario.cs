@@ -5,10 +5,10 @@ using Dcp.Wire;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
-/// Runs a script of several clients directly and through dcp, each in a new database, and compares all answers. A line
-/// is <c>NAME: SQL</c>, <c>NAME logs in with OPTIONS</c> or <c>NAME disconnects</c>. A client logs in with its first
-/// line. <c>root</c> is a superuser, and <c>admin</c> one that bypasses dcp. <c>$db</c> is the database's name, which
-/// also keeps roles apart. Statements that are joined by <c>»</c> form one batch of the extended protocol.
+/// Runs a script of several clients directly and through dcp, each in a new database, and compares all responses. A
+/// line is <c>NAME: SQL</c>, <c>NAME logs in with OPTIONS</c> or <c>NAME disconnects</c>. A client logs in with its
+/// first line. <c>root</c> is a superuser, and <c>admin</c> one that bypasses dcp. <c>$db</c> is the database's name,
+/// which also keeps roles apart. Statements that are joined by <c>»</c> form one batch of the extended protocol.
 /// </summary>
 internal sealed class Scenario(PostgresServer server, int port, string database) : IDisposable
 {
@@ -51,9 +51,13 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
         return string.Join('\n', transcript).Replace(database, "$db", StringComparison.Ordinal);
     }
 
-    private static Request RequestOf(string sql) =>
+    private static Request ParseRequest(string sql) =>
         sql.Contains('»', StringComparison.Ordinal)
-            ? Request.Of(sql, 1, [.. sql.Split('»', StringSplitOptions.RemoveEmptyEntries).SelectMany(Batch), Say.Sync])
+            ? Request.Create(
+                sql,
+                1,
+                [.. sql.Split('»', StringSplitOptions.RemoveEmptyEntries).SelectMany(Batch), Send.Sync]
+            )
             : Request.Query(sql);
 
     /// <summary>A COPY gets one bad row, behind the Sync that libpq always sends.</summary>
@@ -61,14 +65,14 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
         sql.EndsWith("from stdin", StringComparison.Ordinal)
             ?
             [
-                Say.Parse("", sql),
-                Say.Bind(""),
-                Say.Execute,
-                Say.Sync,
-                Say.CopyData("x\n"),
+                Send.Parse("", sql),
+                Send.Bind(""),
+                Send.Execute,
+                Send.Sync,
+                Send.CopyData("x\n"),
                 FrontendMessages.WriteCopyDone,
             ]
-            : [Say.Parse("", sql), Say.Bind(""), Say.Execute];
+            : [Send.Parse("", sql), Send.Bind(""), Send.Execute];
 
     private async Task<string> RunAsync(string line)
     {
@@ -76,7 +80,7 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
         var rest = line[name.Length..];
         if (rest == " disconnects")
         {
-            await _clients[name].LeaveAsync();
+            await _clients[name].TerminateAsync();
             return $"{_clients.Remove(name)}";
         }
 
@@ -103,11 +107,11 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
                 return "accepted";
         }
 
-        var answer = await client.AskAsync(RequestOf(rest[2..]));
+        var response = await client.QueryAsync(ParseRequest(rest[2..]));
         Assert.True(
-            name != "admin" || !answer.Exists(text => text.StartsWith("error", StringComparison.Ordinal)),
-            string.Join(", ", answer)
+            name != "admin" || !response.Exists(text => text.StartsWith("error", StringComparison.Ordinal)),
+            string.Join(", ", response)
         );
-        return $"{string.Join(", ", answer)} ({client.Parameters["TimeZone"]}, {client.Parameters["default_transaction_read_only"]})";
+        return $"{string.Join(", ", response)} ({client.Parameters["TimeZone"]}, {client.Parameters["default_transaction_read_only"]})";
     }
 }

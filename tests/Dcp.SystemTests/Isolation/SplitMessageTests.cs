@@ -23,20 +23,20 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
             select (length, name, isLocal)
         )
         {
-            var set = Request.Of(
+            var set = Request.Create(
                 "set",
                 1,
-                Say.Parse(name, "select length(set_config($1, $2, $3))"),
-                Say.Bind(name, "app.claims", new string('x', length), $"{isLocal}"),
-                Say.Execute,
-                Say.Sync
+                Send.Parse(name, "select length(set_config($1, $2, $3))"),
+                Send.Bind(name, "app.claims", new string('x', length), $"{isLocal}"),
+                Send.Execute,
+                Send.Sync
             );
-            await client.AskAsync("begin");
-            Assert.Equal([$"{length}"], await client.AskAsync(set with { Cuts = [set.Bytes.Length - 25] }));
-            await client.AskAsync("commit");
+            await client.QueryAsync("begin");
+            Assert.Equal([$"{length}"], await client.QueryAsync(set with { SplitPoints = [set.Bytes.Length - 25] }));
+            await client.QueryAsync("commit");
 
-            Assert.Equal(["0"], await other.AskAsync(read));
-            Assert.Equal([isLocal ? "0" : $"{length}"], await client.AskAsync(read));
+            Assert.Equal(["0"], await other.QueryAsync(read));
+            Assert.Equal([isLocal ? "0" : $"{length}"], await client.QueryAsync(read));
         }
     }
 }

@@ -28,7 +28,7 @@ public sealed class ChartTests
     [InlineData("settings.listen_port=5432", "this setting is managed by the chart")]
     [InlineData("usersSecret=", "no users are defined")]
     [InlineData("replica=2", "'replica' not allowed")]
-    public async Task A_mistake_in_the_values_is_refused(string value, string expected)
+    public async Task An_error_in_the_values_is_rejected(string value, string expected)
     {
         var chart = Path.Combine(DcpBinary.Root, "packaging", "helm", "dcp");
         const string good = "--set=image.repository=dcp,databases.app=host=db,usersSecret=users";

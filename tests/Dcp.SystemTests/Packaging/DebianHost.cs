@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Packaging;
 internal sealed class DebianHost : IAsyncDisposable
 {
     /// <summary>The first time, a root file system is made of the distribution's packages.</summary>
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(20);
 
     private static readonly string s_script = Path.Combine(
         DcpBinary.Root,
@@ -40,10 +40,10 @@ internal sealed class DebianHost : IAsyncDisposable
         };
         var process = Process.Start(info) ?? throw new InvalidOperationException($"could not start {s_script}");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_startLimit);
-        var said = await process.StandardOutput.ReadLineAsync(limit.Token);
-        Assert.True(said is ['u', 'p', ' ', ..], $"the host did not start: {said}");
-        return new DebianHost(process, said[3..]);
+        limit.CancelAfter(s_startTimeout);
+        var output = await process.StandardOutput.ReadLineAsync(limit.Token);
+        Assert.True(output is ['u', 'p', ' ', ..], $"the host did not start: {output}");
+        return new DebianHost(process, output[3..]);
     }
 
     /// <summary>Runs a Bash script as root, and returns its output without the last line's end.</summary>

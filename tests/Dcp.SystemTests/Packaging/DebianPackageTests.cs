@@ -11,7 +11,7 @@ public sealed class DebianPackageTests
     private const string MainProcess = "systemctl show --property MainPID --value";
 
     /// <summary>A client that stays for as long as /run/stay is there, and asks something all the time.</summary>
-    private const string Stay = """
+    private const string StartClientScript = """
         touch /run/stay
         while [ -e /run/stay ]; do echo 'select 1;'; sleep 0.1; done |
             PGPASSWORD=secret psql -h localhost -p 6432 -U app -v ON_ERROR_STOP=1 -At postgres >>/run/answers 2>&1 &
@@ -19,18 +19,18 @@ public sealed class DebianPackageTests
         """;
 
     /// <summary>The client had no errors, and still gets answers.</summary>
-    private const string HasStayed = """
+    private const string CheckClientScript = """
         : >/run/answers
         sleep 1
         grep -q 1 /run/answers && rm /run/stay && ! grep -v 1 /run/answers
         """;
 
-    private static readonly Lazy<Task<string[]>> s_packages = new(MakeAsync);
+    private static readonly Lazy<Task<string[]>> s_packages = new(BuildPackagesAsync);
 
     [Theory]
     [InlineData("bookworm")]
     [InlineData("trixie")]
-    public async Task It_works_as_installed_keeps_clients_when_upgraded_and_leaves_nothing_when_purged(string release)
+    public async Task The_package_installs_upgrades_without_losing_clients_and_purges_cleanly(string release)
     {
         await using var host = await StartAsync(release);
         await host.RunAsync("systemctl disable --now pgbouncer");
@@ -50,11 +50,11 @@ public sealed class DebianPackageTests
         await host.RunAsync("logrotate --force /etc/logrotate.d/dcp");
 
         await host.RunAsync("echo '\"app\" \"secret\"' >>/etc/dcp/userlist.txt && systemctl reload dcp");
-        await host.RunAsync(Stay);
+        await host.RunAsync(StartClientScript);
         var before = await host.RunAsync($"{MainProcess} dcp");
         await host.RunAsync($"dpkg --install {Package}");
         Assert.NotEqual(before, await host.RunAsync($"{MainProcess} dcp"));
-        await host.RunAsync(HasStayed);
+        await host.RunAsync(CheckClientScript);
 
         Assert.Contains("Requires the dcp-tools package", await host.RunAsync("dcp help"), StringComparison.Ordinal);
         await host.RunAsync($"dpkg --install {Tools}");
@@ -72,25 +72,25 @@ public sealed class DebianPackageTests
     }
 
     [Fact]
-    public async Task Its_sockets_can_be_systemds()
+    public async Task The_service_supports_socket_activation()
     {
         await using var host = await StartAsync("bookworm");
         await host.RunAsync("systemctl disable --now pgbouncer");
         await host.RunAsync($"dpkg --install {Package}");
         await host.RunAsync("systemctl disable --now dcp; systemctl enable --now dcp.socket");
         await host.RunAsync("echo '\"app\" \"secret\"' >>/etc/dcp/userlist.txt");
-        const string ask = "PGPASSWORD=secret psql -h localhost -p 6432 -U app -Atc 'select 1' postgres";
+        const string queryCommand = "PGPASSWORD=secret psql -h localhost -p 6432 -U app -Atc 'select 1' postgres";
 
-        Assert.Equal("1", await host.RunAsync(ask));
+        Assert.Equal("1", await host.RunAsync(queryCommand));
         await host.RunAsync($"dpkg --install {Package}");
         await host.RunAsync("systemctl stop dcp");
-        Assert.Equal("1", await host.RunAsync(ask));
+        Assert.Equal("1", await host.RunAsync(queryCommand));
         Assert.Equal("active", await host.RunAsync("systemctl is-active dcp"));
         await host.RunAsync("test -S /run/dcp/.s.PGSQL.6432");
     }
 
     [Fact]
-    public async Task It_stands_in_for_a_running_PgBouncer_and_gives_the_place_back()
+    public async Task The_package_replaces_a_running_PgBouncer_and_can_be_rolled_back()
     {
         await using var host = await StartAsync("bookworm");
         await host.RunAsync(
@@ -103,11 +103,11 @@ public sealed class DebianPackageTests
         await host.RunAsync($"dpkg --install {Package}");
         Assert.Equal("disabled", (await host.TryAsync("systemctl is-enabled dcp")).Output.Trim());
 
-        await host.RunAsync(Stay);
+        await host.RunAsync(StartClientScript);
         await host.RunAsync("dcp-as-pgbouncer on");
         Assert.Equal("pgbouncer.service runs dcp", await host.RunAsync("dcp-as-pgbouncer status"));
         Assert.Contains("dcp", await VersionAsync(host), StringComparison.Ordinal);
-        await host.RunAsync(HasStayed);
+        await host.RunAsync(CheckClientScript);
         Assert.Equal("", await host.RunAsync("find /run/postgresql/ -name '*.dcp'"));
 
         await host.RunAsync("dpkg --purge dcp");
@@ -140,7 +140,7 @@ public sealed class DebianPackageTests
         }
     }
 
-    private static async Task<string[]> MakeAsync()
+    private static async Task<string[]> BuildPackagesAsync()
     {
         (
             await Tool.RunAsync(Path.Combine(DcpBinary.Root, "package"), ["deb"], TimeSpan.FromMinutes(30))

@@ -25,7 +25,7 @@ public sealed class ReleaseTests
     [Fact]
     public async Task Only_a_tagged_commit_has_the_version_of_a_release()
     {
-        using OpenDirectory checkout = new();
+        using SharedTempDirectory checkout = new();
 
         var lines = await RunAsync(
             checkout,
@@ -48,7 +48,7 @@ public sealed class ReleaseTests
     [Fact]
     public async Task The_bill_of_materials_has_the_linked_packages_and_the_chart_has_the_version()
     {
-        using OpenDirectory checkout = new();
+        using SharedTempDirectory checkout = new();
 
         var lines = await RunAsync(
             checkout,
@@ -81,7 +81,7 @@ public sealed class ReleaseTests
     [Fact]
     public async Task The_image_has_the_package_records_of_its_libraries()
     {
-        using OpenDirectory root = new();
+        using SharedTempDirectory root = new();
 
         (
             await Tool.RunAsync(Path.Combine(DcpBinary.Root, "packaging", "image", "root"), ["/bin/true", root.Path])
@@ -107,7 +107,7 @@ public sealed class ReleaseTests
         Assert.Equal((0, ""), (result.ExitCode, result.Output));
     }
 
-    private static async Task<string[]> RunAsync(OpenDirectory checkout, string lines) =>
+    private static async Task<string[]> RunAsync(SharedTempDirectory checkout, string lines) =>
         [
             .. (await Tool.RunAsync("bash", ["-c", Checkout + lines, "release", DcpBinary.Root, checkout.Path]))
                 .EnsureSuccess()

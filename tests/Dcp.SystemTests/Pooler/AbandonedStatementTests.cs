@@ -56,12 +56,15 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
         await using var next = await pooler.ConnectAsync(database);
 
         foreach (var request in s_canceled)
-            Assert.Equal((request.Story, "0"), (request.Story, await CountBlockedAsync(request)));
+            Assert.Equal((request.Description, "0"), (request.Description, await CountBlockedAsync(request)));
 
         foreach (var request in s_committed)
         {
-            Assert.Equal((request.Story, "1"), (request.Story, await CountBlockedAsync(request)));
-            Assert.Equal((request.Story, 1), (request.Story, await direct.ExecuteAsync("delete from written")));
+            Assert.Equal((request.Description, "1"), (request.Description, await CountBlockedAsync(request)));
+            Assert.Equal(
+                (request.Description, 1),
+                (request.Description, await direct.ExecuteAsync("delete from written"))
+            );
         }
 
         Assert.Equal("1", await CountBlockedAsync(Request.Query("select * into copied from gate")));
@@ -72,10 +75,10 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
         {
             await next.ExecuteAsync("select 1");
             await locker.ExecuteAsync("begin; lock gate");
-            using (var leaving = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
+            using (var departing = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
             {
-                await leaving.SendAsync(request);
-                await direct.UntilWaitingForLockAsync(database);
+                await departing.SendAsync(request);
+                await direct.WaitUntilWaitingForLockAsync(database);
             }
 
             await next.ExecuteAsync("select 1");
@@ -90,9 +93,9 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
     }
 
     private static Request Batch(params string[] statements) =>
-        Request.Of(
+        Request.Create(
             $"batch: {string.Join(", ", statements)}",
             1,
-            [.. statements.SelectMany(sql => new[] { Say.Parse("", sql), Say.Bind(""), Say.Execute }), Say.Sync]
+            [.. statements.SelectMany(sql => new[] { Send.Parse("", sql), Send.Bind(""), Send.Execute }), Send.Sync]
         );
 }

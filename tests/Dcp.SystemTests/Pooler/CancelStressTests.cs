@@ -15,7 +15,7 @@ public sealed class CancelStressTests(PostgresFixture postgres)
     [Theory]
     [InlineData("transaction")]
     [InlineData("statement")]
-    public async Task Only_who_asked_for_it_is_cancelled(string mode)
+    public async Task Only_the_client_that_sent_the_cancel_request_is_cancelled(string mode)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pool_mode", mode), ("reactors", 2));
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -31,7 +31,7 @@ public sealed class CancelStressTests(PostgresFixture postgres)
     {
         await using var connection = await pooler.ConnectAsync();
         Random random = new(number);
-        int asked = 0,
+        int cancelsSent = 0,
             cancelled = 0;
         for (var i = 0; i < Queries; i++)
         {
@@ -43,7 +43,7 @@ public sealed class CancelStressTests(PostgresFixture postgres)
             var cancel = Task.CompletedTask;
             if (number % 2 == 1 && random.Next(2) == 0)
             {
-                asked++;
+                cancelsSent++;
                 var delay = random.Next(30);
                 cancel = Task.Run(async () =>
                 {
@@ -63,7 +63,10 @@ public sealed class CancelStressTests(PostgresFixture postgres)
             }
 
             await cancel;
-            Assert.True(cancelled <= asked, $"client {number} was cancelled {cancelled} times and asked for {asked}");
+            Assert.True(
+                cancelled <= cancelsSent,
+                $"client {number} was cancelled {cancelled} times and asked for {cancelsSent}"
+            );
         }
 
         return cancelled;

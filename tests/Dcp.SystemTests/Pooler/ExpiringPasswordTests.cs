@@ -8,12 +8,12 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
 {
     private const string Next = "the next password";
 
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
 
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public async Task A_command_runs_once_for_many_logins_and_again_when_its_password_is_refused()
+    public async Task A_command_runs_once_for_many_logins_and_again_when_its_password_is_rejected()
     {
         var (database, role) = await CreateRoleAsync();
         Write("password", Users.Password);
@@ -82,7 +82,7 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
     }
 
     [Fact]
-    public async Task The_user_of_auth_query_logs_in_with_it_too()
+    public async Task Auth_user_logs_in_with_the_expiring_password_too()
     {
         var (database, role) = await CreateRoleAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))

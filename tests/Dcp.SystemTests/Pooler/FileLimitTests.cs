@@ -12,7 +12,7 @@ public sealed class FileLimitTests(PostgresFixture postgres)
     [Theory]
     [InlineData(200)]
     [InlineData(300)]
-    public async Task Out_of_descriptors_clients_wait_in_the_backlog_and_those_that_are_in_are_served(int openFiles)
+    public async Task Without_descriptors_new_clients_wait_in_the_backlog_and_connected_ones_are_served(int openFiles)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -45,8 +45,8 @@ public sealed class FileLimitTests(PostgresFixture postgres)
                 problems = (await Tool.PsqlAsync($"{socket}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output;
             Assert.Contains(problem, problems, StringComparison.Ordinal);
 
-            var refused = await Tool.PsqlAsync($"{socket}{database}", "select 1");
-            Assert.Contains("no more connections allowed (open files)", refused.Error, StringComparison.Ordinal);
+            var rejected = await Tool.PsqlAsync($"{socket}{database}", "select 1");
+            Assert.Contains("no more connections allowed (open files)", rejected.Error, StringComparison.Ordinal);
         }
         finally
         {

@@ -11,7 +11,7 @@ public sealed class IdleSessionTests
     [Theory]
     [InlineData("transaction")]
     [InlineData("statement")]
-    public async Task A_server_that_is_ended_between_two_clients_costs_nobody_an_error(string mode)
+    public async Task A_server_that_is_ended_between_two_clients_causes_no_client_error(string mode)
     {
         await using var server = await PostgresServer.StartAsync();
         // Not for the whole server: the connections that set it up need their time.
@@ -19,11 +19,11 @@ public sealed class IdleSessionTests
             await admin.ExecuteAsync($"alter role {Users.Trust} set idle_session_timeout = '250ms'");
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("pool_mode", mode)));
 
-        await Task.WhenAll(Enumerable.Range(0, Clients).Select(AskAgainAndAgainAsync));
+        await Task.WhenAll(Enumerable.Range(0, Clients).Select(QueryRepeatedlyAsync));
 
         await pooler.WaitForLogAsync("idle-session timeout");
 
-        async Task AskAgainAndAgainAsync(int client)
+        async Task QueryRepeatedlyAsync(int client)
         {
             await using var connection = await pooler.ConnectAsync();
             for (var round = 0; round < Rounds; round++)

@@ -5,12 +5,12 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>Clients that log in with a Kerberos ticket, with a real key distribution centre and psql.</summary>
 public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
 
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public async Task A_ticket_opens_the_pooler_to_the_users_that_the_rules_say()
+    public async Task A_ticket_logs_in_the_users_that_the_rules_allow()
     {
         await using var realm = await KerberosRealm.StartAsync("erin", "frank");
         await File.WriteAllTextAsync(
@@ -35,35 +35,35 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
             ("krb_server_keyfile", realm.KeyFile)
         );
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname=app user={Users.Trust}";
-        await using var pooler = await DcpProcess.StartByAsync(config, command =>
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command =>
             ["env", $"KRB5_CONFIG={realm.Environment["KRB5_CONFIG"]}", .. command]
         );
 
         await realm.LogInAsync("erin");
-        Assert.Equal("1", await AskAsync(pooler, realm, "erin"));
-        Assert.Equal("1", await AskAsync(pooler, realm, $"erin@{KerberosRealm.Name}"));
+        Assert.Equal("1", await QueryAsync(pooler, realm, "erin"));
+        Assert.Equal("1", await QueryAsync(pooler, realm, $"erin@{KerberosRealm.Name}"));
         Assert.Contains(
             "GSSAPI authentication failed",
-            await AskAsync(pooler, realm, "frank"),
+            await QueryAsync(pooler, realm, "frank"),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "GSSAPI authentication failed",
-            await AskAsync(pooler, realm, "clerk"),
+            await QueryAsync(pooler, realm, "clerk"),
             StringComparison.Ordinal
         );
         await pooler.WaitForLogAsync("gss: erin cannot log in as frank");
 
         await realm.LogInAsync("frank");
-        Assert.Equal("1", await AskAsync(pooler, realm, "clerk"));
-        Assert.Equal("1", await AskAsync(pooler, realm, "frank"));
+        Assert.Equal("1", await QueryAsync(pooler, realm, "clerk"));
+        Assert.Equal("1", await QueryAsync(pooler, realm, "frank"));
 
         await realm.LogOutAsync();
-        Assert.NotEqual("1", await AskAsync(pooler, realm, "frank"));
+        Assert.NotEqual("1", await QueryAsync(pooler, realm, "frank"));
     }
 
     [Fact]
-    public async Task Without_the_service_s_key_the_log_says_what_to_look_at()
+    public async Task Without_the_service_s_key_the_log_reports_what_to_look_at()
     {
         await using var realm = await KerberosRealm.StartAsync("erin");
         await File.WriteAllTextAsync(
@@ -82,14 +82,14 @@ public sealed class KerberosTests(PostgresFixture postgres) : IDisposable
         await realm.LogInAsync("erin");
         Assert.Contains(
             "GSSAPI authentication failed",
-            await AskAsync(pooler, realm, "erin"),
+            await QueryAsync(pooler, realm, "erin"),
             StringComparison.Ordinal
         );
         await pooler.WaitForLogAsync("check that the service key is in the keytab (krb_server_keyfile)");
     }
 
     /// <summary>"1", or what psql complains of.</summary>
-    private static async Task<string> AskAsync(PoolerProcess pooler, KerberosRealm realm, string user)
+    private static async Task<string> QueryAsync(PoolerProcess pooler, KerberosRealm realm, string user)
     {
         var result = await Tool.RunAsync(
             "psql",

@@ -12,26 +12,26 @@ public sealed class ListenTests(PostgresFixture postgres)
 {
     private const int Listeners = 200;
     private const int Notifiers = 4;
-    private const int Each = 50;
+    private const int NotificationsPerNotifier = 50;
 
     [Fact]
-    public async Task Two_hundred_clients_hear_everything_once_and_in_order_over_one_connection()
+    public async Task Two_hundred_clients_get_each_notification_once_and_in_order_over_one_connection()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         await using var direct = await postgres.ConnectAsync(database);
-        var reference = Record(direct);
+        var reference = RecordNotifications(direct);
         await direct.ExecuteAsync("listen news");
         List<(NpgsqlConnection Connection, ConcurrentQueue<string> Told)> listeners = [];
         for (var i = 0; i < Listeners; i++)
         {
             var connection = await pooler.ConnectAsync(database);
-            listeners.Add((connection, Record(connection)));
+            listeners.Add((connection, RecordNotifications(connection)));
         }
 
         await Task.WhenAll(listeners.Select(listener => listener.Connection.ExecuteAsync("listen news")));
 
-        // Each has its answer before it is handed over; its next query waits for that.
+        // Each has its response before it is handed over; its next query waits for that.
         await Task.WhenAll(listeners.Select(listener => listener.Connection.ExecuteAsync("select 1")));
         Assert.Equal(
             "1",
@@ -45,7 +45,7 @@ public sealed class ListenTests(PostgresFixture postgres)
                 $"select (count(*) <= 3)::text from pg_stat_activity where datname = '{database}' and pid <> pg_backend_pid() and backend_type = 'client backend'"
             )
         );
-        await pooler.UntilAsync("SHOW CLIENTS", clients =>
+        await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
             clients
                 .Split('\n')
                 .Count(line => line.Contains($"|{database}|", StringComparison.Ordinal) && line.EndsWith('|'))
@@ -58,12 +58,14 @@ public sealed class ListenTests(PostgresFixture postgres)
         );
 
         await Task.WhenAll(Enumerable.Range(0, Notifiers).Select(NotifyAsync));
-        await UntilAsync(direct, reference, Notifiers * Each);
+        await WaitUntilAsync(direct, reference, Notifiers * NotificationsPerNotifier);
         await Task.WhenAll(
-            listeners.Select(listener => UntilAsync(listener.Connection, listener.Told, Notifiers * Each))
+            listeners.Select(listener =>
+                WaitUntilAsync(listener.Connection, listener.Told, Notifiers * NotificationsPerNotifier)
+            )
         );
 
-        Assert.Equal(Notifiers * Each, reference.Distinct().Count());
+        Assert.Equal(Notifiers * NotificationsPerNotifier, reference.Distinct().Count());
         Assert.All(listeners, listener => Assert.Equal(reference, listener.Told));
         foreach (var (connection, _) in listeners)
             await connection.DisposeAsync();
@@ -71,7 +73,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         async Task NotifyAsync(int number)
         {
             await using var connection = await pooler.ConnectAsync(database);
-            for (var i = 0; i < Each; i++)
+            for (var i = 0; i < NotificationsPerNotifier; i++)
                 await connection.ExecuteAsync($"select pg_notify('news', '{number}-{i}')");
         }
     }
@@ -86,26 +88,26 @@ public sealed class ListenTests(PostgresFixture postgres)
         for (var round = 0; round < 20; round++)
         {
             await using var connection = await pooler.ConnectAsync(database);
-            var told = Record(connection);
+            var notifications = RecordNotifications(connection);
             await connection.ExecuteAsync("listen b");
             await connection.ExecuteAsync("listen a");
 
             // b may get many notifications before the LISTEN for a takes effect, depending on the machine's speed.
             var start = Stopwatch.GetTimestamp();
             while (
-                !told.Any(text => int.Parse(text, CultureInfo.InvariantCulture) % 2 == 0)
+                !notifications.Any(text => int.Parse(text, CultureInfo.InvariantCulture) % 2 == 0)
                 && Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(1)
             )
-                await UntilAsync(connection, told, told.Count + 50);
-            await UntilAsync(connection, told, told.Count + 40);
-            List<int> heard = [.. told.Select(text => int.Parse(text, CultureInfo.InvariantCulture))];
+                await WaitUntilAsync(connection, notifications, notifications.Count + 50);
+            await WaitUntilAsync(connection, notifications, notifications.Count + 40);
+            List<int> received = [.. notifications.Select(text => int.Parse(text, CultureInfo.InvariantCulture))];
             await connection.ExecuteAsync("unlisten b");
             // a and b take turns: from the second LISTEN on nothing is missing.
-            var from = heard.FindIndex(number => number % 2 == 0);
-            Assert.Equal(Enumerable.Range(heard[from], heard.Count - from), heard[from..]);
+            var from = received.FindIndex(number => number % 2 == 0);
+            Assert.Equal(Enumerable.Range(received[from], received.Count - from), received[from..]);
             Assert.True(
-                heard[..from].Zip(heard[..from].Skip(1)).All(pair => pair.Second == pair.First + 2),
-                string.Join(' ', heard)
+                received[..from].Zip(received[..from].Skip(1)).All(pair => pair.Second == pair.First + 2),
+                string.Join(' ', received)
             );
         }
 
@@ -148,11 +150,11 @@ public sealed class ListenTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 2)));
         await using var one = await pooler.ConnectAsync();
         await one.ExecuteAsync("listen a");
-        // It has its answer before it is handed over; its next query waits for that.
+        // It has its response before it is handed over; its next query waits for that.
         await one.ExecuteAsync("select 1");
 
         await server.StopAsync();
-        await server.StartAgainAsync();
+        await server.RestartAsync();
 
         var lost = await Assert.ThrowsAnyAsync<Exception>(async () =>
         {
@@ -193,7 +195,7 @@ public sealed class ListenTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Psycopg_hears_in_its_own_loop()
+    public async Task Psycopg_receives_notifications_in_its_own_loop()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
@@ -231,21 +233,25 @@ public sealed class ListenTests(PostgresFixture postgres)
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("max_client_conn", 1000))
         );
 
-    private static ConcurrentQueue<string> Record(NpgsqlConnection connection)
+    private static ConcurrentQueue<string> RecordNotifications(NpgsqlConnection connection)
     {
-        ConcurrentQueue<string> told = [];
-        connection.Notification += (_, note) => told.Enqueue(note.Payload);
-        return told;
+        ConcurrentQueue<string> notifications = [];
+        connection.Notification += (_, notification) => notifications.Enqueue(notification.Payload);
+        return notifications;
     }
 
     /// <summary>
     /// Waits until the client has this many notifications; each wait ends with a notification, or after a second
     /// without one.
     /// </summary>
-    private static async Task UntilAsync(NpgsqlConnection connection, ConcurrentQueue<string> told, int count)
+    private static async Task WaitUntilAsync(
+        NpgsqlConnection connection,
+        ConcurrentQueue<string> notifications,
+        int count
+    )
     {
-        for (var i = 0; told.Count < count && i < count + 60; i++)
+        for (var i = 0; notifications.Count < count && i < count + 60; i++)
             await connection.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
-        Assert.True(told.Count >= count, $"{told.Count} of {count} came");
+        Assert.True(notifications.Count >= count, $"{notifications.Count} of {count} came");
     }
 }

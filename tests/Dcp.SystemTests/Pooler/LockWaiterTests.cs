@@ -23,15 +23,15 @@ public sealed class LockWaiterTests(PostgresFixture postgres)
             two.ExecuteAsync("begin; select pg_advisory_xact_lock(42); commit"),
         ];
 
-        await pooler.UntilAsync("SHOW DCP_CLIENTS", clients => clients.Split("waits for").Length == 3);
+        await pooler.WaitForConsoleAsync("SHOW DCP_CLIENTS", clients => clients.Split("waits for").Length == 3);
         config.Settings["query_wait_timeout"] = "2";
         await pooler.ReloadAsync(config);
         var late = await Tool.PsqlAsync(pooler.Conninfo(database), "select 1");
 
         Assert.Contains("query_wait_timeout", late.Error, StringComparison.Ordinal);
-        const string Told = "advisory lock holders occupy 1 and clients waiting for a lock occupy 2";
-        Assert.Contains(Told, late.Error, StringComparison.Ordinal);
-        await pooler.WaitForLogAsync(Told);
+        const string ExpectedError = "advisory lock holders occupy 1 and clients waiting for a lock occupy 2";
+        Assert.Contains(ExpectedError, late.Error, StringComparison.Ordinal);
+        await pooler.WaitForLogAsync(ExpectedError);
         await holder.ExecuteAsync("select pg_advisory_unlock(42)");
         await waits[0];
         await one.ExecuteAsync("select pg_advisory_unlock(42)");

@@ -10,7 +10,7 @@ public sealed class LoginCheckTests(PostgresFixture postgres)
     [InlineData($"user={Users.Scram}")]
     [InlineData($"auth_user={Users.Admin}")]
     public async Task A_working_entry_passes(string keys) =>
-        (await CheckRun.AskAsync(ConfigWith(keys))).EnsureSuccess();
+        (await CheckRun.RunAsync(ConfigWith(keys))).EnsureSuccess();
 
     [Theory]
     [InlineData($"user={Users.Scram} password=wrong", "password authentication failed")]
@@ -19,27 +19,27 @@ public sealed class LoginCheckTests(PostgresFixture postgres)
     [InlineData($"auth_user={Users.Scram}", "auth_query fails: permission denied")]
     [InlineData($"auth_user={Users.Admin} auth_query='select $1::text'", "auth_query fails: expected 2 columns, not 1")]
     public Task An_entry_that_no_client_could_use_fails(string keys, string error) =>
-        FailsAsync(ConfigWith(keys), error);
+        AssertFailsAsync(ConfigWith(keys), error);
 
     [Fact]
     public Task A_wrong_password_in_auth_file_fails()
     {
         var config = ConfigWith("");
         config.Userlist[Users.Md5] = "wrong";
-        return FailsAsync(config, $"user \"{Users.Md5}\" cannot log in: password authentication failed");
+        return AssertFailsAsync(config, $"user \"{Users.Md5}\" cannot log in: password authentication failed");
     }
 
     [Fact]
     public Task A_closed_port_fails()
     {
-        var (config, port) = (ConfigWith(""), Ports.Free());
+        var (config, port) = (ConfigWith(""), Ports.Reserve());
         config.Databases["reports"] = $"host=127.0.0.1 port={port}";
-        return FailsAsync(config, $"\"reports\" is not reachable: 127.0.0.1:{port}: Connection refused");
+        return AssertFailsAsync(config, $"\"reports\" is not reachable: 127.0.0.1:{port}: Connection refused");
     }
 
-    private static async Task FailsAsync(PoolerConfig config, string error)
+    private static async Task AssertFailsAsync(PoolerConfig config, string error)
     {
-        var result = await CheckRun.AskAsync(config);
+        var result = await CheckRun.RunAsync(config);
         Assert.Equal(1, result.ExitCode);
         var line = Assert.Single(result.Error.Split('\n'), text => text.Contains(" error: ", StringComparison.Ordinal));
         Assert.Contains(error, line, StringComparison.Ordinal);

@@ -13,7 +13,7 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     [Theory]
     [InlineData("md5")]
     [InlineData("scram-sha-256")]
-    public async Task A_user_whom_only_the_database_knows_logs_in_and_its_servers_with_what_it_has_shown(string method)
+    public async Task An_auth_query_user_logs_in_and_its_servers_reuse_its_credentials(string method)
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = PoolerConfig.For(postgres.Server, ("auth_type", method), ("auth_user", Users.Admin));
@@ -51,7 +51,7 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task The_operating_systems_user_comes_in_over_the_unix_socket_as_whom_a_map_says()
+    public async Task Peer_authentication_maps_the_system_user_by_the_ident_file()
     {
         var database = await postgres.CreateDatabaseAsync();
         var map = _files.Write("ident.conf", $"me \"{Environment.UserName}\" {Users.Trust}\n");
@@ -77,33 +77,38 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_opens_the_door_to_the_user_whose_name_it_bears()
+    public async Task A_certificate_logs_in_the_user_that_it_names()
     {
         var database = await postgres.CreateDatabaseAsync();
-        await using var pooler = await DcpProcess.StartAsync(Encrypted("verify-full", ("auth_type", "cert")));
+        await using var pooler = await DcpProcess.StartAsync(CreateTlsConfig("verify-full", ("auth_type", "cert")));
         var (certificate, key) = _files.Issue(Users.Trust, secretKey: true);
-        var own = $"sslcert={certificate} sslkey={key}";
+        var certificateOptions = $"sslcert={certificate} sslkey={key}";
 
         Assert.Equal(
             "1",
-            (await Tool.PsqlAsync(OverTls(pooler, database, Users.Trust, own), "select 1"))
+            (await Tool.PsqlAsync(GetTlsConninfo(pooler, database, Users.Trust, certificateOptions), "select 1"))
                 .EnsureSuccess()
                 .Output.Trim()
         );
         Assert.Contains(
             "certificate authentication failed",
-            (await Tool.PsqlAsync(OverTls(pooler, database, Users.Scram, own), "select 1")).Error,
+            (await Tool.PsqlAsync(GetTlsConninfo(pooler, database, Users.Scram, certificateOptions), "select 1")).Error,
             StringComparison.Ordinal
         );
-        Assert.NotEqual(0, (await Tool.PsqlAsync(OverTls(pooler, database, Users.Trust, ""), "select 1")).ExitCode);
+        Assert.NotEqual(
+            0,
+            (await Tool.PsqlAsync(GetTlsConninfo(pooler, database, Users.Trust, ""), "select 1")).ExitCode
+        );
     }
 
     [Fact]
     public async Task A_scram_login_can_be_bound_to_the_poolers_certificate()
     {
         var database = await postgres.CreateDatabaseAsync();
-        await using var pooler = await DcpProcess.StartAsync(Encrypted("require", ("auth_type", "scram-sha-256")));
-        var bound = OverTls(pooler, database, Users.Scram, "channel_binding=require");
+        await using var pooler = await DcpProcess.StartAsync(
+            CreateTlsConfig("require", ("auth_type", "scram-sha-256"))
+        );
+        var bound = GetTlsConninfo(pooler, database, Users.Scram, "channel_binding=require");
 
         Assert.Equal(
             "1",
@@ -116,10 +121,10 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     public async Task New_certificates_are_for_new_connections_and_break_no_old_one()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Encrypted("require");
+        var config = CreateTlsConfig("require");
         await using var pooler = await DcpProcess.StartAsync(config);
         await using NpgsqlConnection before = new(
-            $"{Connections.Describe(pooler.Port, database, Users.Trust)};SSL Mode=Require"
+            $"{Connections.GetConnectionString(pooler.Port, database, Users.Trust)};SSL Mode=Require"
         );
         await before.OpenAsync(TestContext.Current.CancellationToken);
         var (certificate, key) = _files.Issue("elsewhere");
@@ -129,24 +134,27 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
         pooler.Signal(Signals.Hup);
         await pooler.WaitForLogAsync("configuration reloaded");
 
-        Assert.NotEqual(0, (await Tool.PsqlAsync(OverTls(pooler, database, Users.Trust, ""), "select 1")).ExitCode);
+        Assert.NotEqual(
+            0,
+            (await Tool.PsqlAsync(GetTlsConninfo(pooler, database, Users.Trust, ""), "select 1")).ExitCode
+        );
         Assert.Equal("1", await before.ScalarAsync("select 1"));
     }
 
     [Fact]
-    public async Task A_client_may_begin_with_tls_without_asking()
+    public async Task A_client_may_use_direct_TLS_negotiation()
     {
         var database = await postgres.CreateDatabaseAsync();
-        await using var pooler = await DcpProcess.StartAsync(Encrypted("require"));
+        await using var pooler = await DcpProcess.StartAsync(CreateTlsConfig("require"));
         await using NpgsqlConnection client = new(
-            $"{Connections.Describe(pooler.Port, database, Users.Trust)};SSL Mode=Require;SSL Negotiation=Direct"
+            $"{Connections.GetConnectionString(pooler.Port, database, Users.Trust)};SSL Mode=Require;SSL Negotiation=Direct"
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal("1", await client.ScalarAsync("select 1"));
     }
 
-    private PoolerConfig Encrypted(string mode, params (string, object)[] more)
+    private PoolerConfig CreateTlsConfig(string mode, params (string, object)[] extra)
     {
         var (certificate, key) = _files.Issue("localhost");
         return PoolerConfig.For(
@@ -156,11 +164,11 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
                 ("client_tls_cert_file", certificate),
                 ("client_tls_key_file", key),
                 ("client_tls_ca_file", _files.Authority),
-                .. more,
+                .. extra,
             ]
         );
     }
 
-    private string OverTls(PoolerProcess pooler, string database, string user, string more) =>
-        $"host=localhost port={pooler.Port} dbname={database} user={user} sslmode=verify-full sslrootcert={_files.Authority} {more}";
+    private string GetTlsConninfo(PoolerProcess pooler, string database, string user, string extra) =>
+        $"host=localhost port={pooler.Port} dbname={database} user={user} sslmode=verify-full sslrootcert={_files.Authority} {extra}";
 }

@@ -22,13 +22,13 @@ public sealed class PinnedOverflowTests
         await using var two = await pooler.ConnectAsync();
         await pinned.ExecuteAsync(Lock);
 
-        var backends = await Task.WhenAll(BackendAsync(one), BackendAsync(two), BackendAsync(pinned));
+        var backends = await Task.WhenAll(GetBackendPidAsync(one), GetBackendPidAsync(two), GetBackendPidAsync(pinned));
         Assert.Equal(backends[0], backends[1]);
         Assert.NotEqual(backends[0], backends[2]);
 
         await pinned.ExecuteAsync("discard all");
         await pooler.WaitForLogAsync("too many servers in the pool");
-        Assert.Equal(await BackendAsync(one), await BackendAsync(pinned));
+        Assert.Equal(await GetBackendPidAsync(one), await GetBackendPidAsync(pinned));
     }
 
     [Theory]
@@ -36,12 +36,12 @@ public sealed class PinnedOverflowTests
     [InlineData(200, "database app", 0, HalfUsed)]
     [InlineData(200, $"role {Users.Trust}", 0, HalfUsed)]
     [InlineData(200, null, 2, "max_db_connections has been reached")]
-    public async Task The_pool_stops_growing_at_a_limit(int ofHost, string? limited, int ofPooler, string reason)
+    public async Task The_pool_stops_growing_at_a_limit(int hostLimit, string? limited, int poolerLimit, string reason)
     {
         await using var postgres = await PostgresServer.StartAsync(
             new PostgresOptions
             {
-                MaxConnections = ofHost,
+                MaxConnections = hostLimit,
                 Settings = new Dictionary<string, string> { ["superuser_reserved_connections"] = "0" },
             }
         );
@@ -51,24 +51,25 @@ public sealed class PinnedOverflowTests
             await admin.ExecuteAsync($"alter {limited} connection limit 4");
         }
 
-        await using var pooler = await StartAsync(postgres, ("max_db_connections", ofPooler));
+        await using var pooler = await StartAsync(postgres, ("max_db_connections", poolerLimit));
         await using var first = await pooler.ConnectAsync();
         await using var second = await pooler.ConnectAsync();
         await using var third = await pooler.ConnectAsync();
         await first.ExecuteAsync(Lock);
         await second.ExecuteAsync(Lock);
-        var backend = await BackendAsync(second);
+        var backend = await GetBackendPidAsync(second);
 
-        var waiting = BackendAsync(third);
+        var waiting = GetBackendPidAsync(third);
         await pooler.WaitForLogAsync(reason);
         await second.ExecuteAsync("select pg_advisory_unlock_all()");
         Assert.Equal(backend, await waiting);
     }
 
-    private static Task<string?> BackendAsync(NpgsqlConnection client) => client.ScalarAsync("select pg_backend_pid()");
+    private static Task<string?> GetBackendPidAsync(NpgsqlConnection client) =>
+        client.ScalarAsync("select pg_backend_pid()");
 
-    private static Task<PoolerProcess> StartAsync(PostgresServer postgres, params (string, object)[] more) =>
+    private static Task<PoolerProcess> StartAsync(PostgresServer postgres, params (string, object)[] extra) =>
         DcpProcess.StartAsync(
-            PoolerConfig.For(postgres, [("pool_mode", "transaction"), ("default_pool_size", 1), .. more])
+            PoolerConfig.For(postgres, [("pool_mode", "transaction"), ("default_pool_size", 1), .. extra])
         );
 }

@@ -1,17 +1,17 @@
 using System.Text.RegularExpressions;
-using Dcp.SystemTests.Cockroach.StandIn;
+using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>
-/// A pool size that steers itself, with a real PostgreSQL; and with the stand-in for CockroachDB, which is not
+/// An automatic pool size, with a real PostgreSQL; and with the fake for CockroachDB, which is not
 /// CockroachDB.
 /// </summary>
 public sealed class PoolSizeTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task It_steers_itself_under_load_and_is_seen_everywhere()
+    public async Task The_automatic_size_adapts_under_load_and_is_reported_everywhere()
     {
         // Its own server: locks that other tests wait for are a load too, and would keep the size from growing.
         await using var server = await PostgresServer.StartAsync();
@@ -24,7 +24,7 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
         using CancellationTokenSource stop = new();
         var load = LoadAsync();
         await pooler.WaitForLogAsync("app/postgres pool size 8 -> 16 (growing");
-        await pooler.UntilAsync("SHOW POOL_SIZES", text =>
+        await pooler.WaitForConsoleAsync("SHOW POOL_SIZES", text =>
             text.Contains(" active, 64 cores|", StringComparison.Ordinal)
         );
         await stop.CancelAsync();
@@ -32,18 +32,18 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
 
         // It may still go from a probe back to where it was: seen as one where it is the same before and behind.
         var (sizes, pools, databases) = ("", "", "");
-        for (var i = 0; i < 100 && (sizes.Length == 0 || sizes != await AskAsync("SHOW POOL_SIZES")); i++)
+        for (var i = 0; i < 100 && (sizes.Length == 0 || sizes != await QueryAsync("SHOW POOL_SIZES")); i++)
             (sizes, pools, databases) = (
-                await AskAsync("SHOW POOL_SIZES"),
-                await AskAsync("SHOW POOLS"),
-                await AskAsync("SHOW DATABASES")
+                await QueryAsync("SHOW POOL_SIZES"),
+                await QueryAsync("SHOW POOLS"),
+                await QueryAsync("SHOW DATABASES")
             );
         var columns = sizes.Split('|');
         Assert.Equal(("app", "postgres", "2", "40"), (columns[0], columns[1], columns[4], columns[5]));
         Assert.EndsWith($"|{columns[2]}", pools.Split('\n')[0], StringComparison.Ordinal);
         Assert.Contains($"|{Users.Admin}|{columns[2]}|0|0|", databases, StringComparison.Ordinal);
 
-        async Task<string> AskAsync(string command) =>
+        async Task<string> QueryAsync(string command) =>
             (await pooler.ConsoleAsync(command)).EnsureSuccess().Output.Trim();
 
         async Task LoadAsync()
@@ -73,11 +73,11 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
     [Theory]
     [InlineData("v25.2.1", false)]
     [InlineData("v26.1.0", true)]
-    public async Task A_CockroachDB_node_that_says_it_is_overloaded_makes_it_smaller(string version, bool isSecure)
+    public async Task An_overloaded_CockroachDB_node_shrinks_the_pool(string version, bool isSecure)
     {
-        using StandInCluster cluster = new(
+        using FakeCluster cluster = new(
             postgres.Port,
-            new StandInOptions { Version = version, IsSecure = isSecure }
+            new FakeClusterOptions { Version = version, IsSecure = isSecure }
         );
         PoolerConfig config = new();
         config.Databases["app"] = $"{cluster.Entry} dbname=postgres user={Users.Admin} pool_size=auto";
@@ -95,6 +95,8 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
 
         // The nodes are only asked while the pool is in use.
         (await Tool.PsqlAsync(pooler.Conninfo("app", Users.Admin), "select 1")).EnsureSuccess();
-        await pooler.UntilAsync("SHOW POOL_SIZES", text => text.Contains("slots exhausted", StringComparison.Ordinal));
+        await pooler.WaitForConsoleAsync("SHOW POOL_SIZES", text =>
+            text.Contains("slots exhausted", StringComparison.Ordinal)
+        );
     }
 }

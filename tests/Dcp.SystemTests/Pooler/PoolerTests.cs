@@ -85,7 +85,7 @@ public sealed class PoolerTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_cancel_ends_the_query_and_the_connection_goes_on()
+    public async Task A_cancel_ends_the_query_and_the_connection_continues()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -120,7 +120,7 @@ public sealed class PoolerTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_database_that_went_away_is_an_error_and_one_that_came_back_is_used()
+    public async Task A_stopped_database_is_an_error_and_a_restarted_one_is_used()
     {
         await using var own = await PostgresServer.StartAsync();
         var config = PoolerConfig.For(own, ("server_login_retry", 1), ("default_pool_size", 1));
@@ -130,7 +130,7 @@ public sealed class PoolerTests(PostgresFixture postgres)
             Assert.Equal("1", await before.ScalarAsync("select 1"));
             config.Settings["query_wait_timeout"] = "2";
             await pooler.ReloadAsync(config);
-            await pooler.UntilIdleAsync();
+            await pooler.WaitUntilIdleAsync();
             await own.KillAsync();
             var error = await Assert.ThrowsAsync<PostgresException>(() => before.ScalarAsync("select 1"));
             Assert.Contains("query_wait_timeout", error.MessageText, StringComparison.Ordinal);
@@ -138,7 +138,7 @@ public sealed class PoolerTests(PostgresFixture postgres)
 
         config.Settings["query_wait_timeout"] = "60";
         await pooler.ReloadAsync(config);
-        await own.StartAgainAsync();
+        await own.RestartAsync();
         await using var after = await pooler.ConnectAsync();
         Assert.Equal("1", await after.ScalarAsync("select 1"));
     }

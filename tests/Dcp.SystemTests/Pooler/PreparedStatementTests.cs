@@ -82,8 +82,8 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
     [Fact]
     public async Task Psycopg_prepares_what_it_runs_often()
     {
-        var there = await Tool.RunAsync("/usr/bin/python3", ["-c", "import psycopg"]);
-        Assert.SkipUnless(there.ExitCode == 0, "python3-psycopg is not installed");
+        var importCheck = await Tool.RunAsync("/usr/bin/python3", ["-c", "import psycopg"]);
+        Assert.SkipUnless(importCheck.ExitCode == 0, "python3-psycopg is not installed");
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", Servers))
@@ -181,7 +181,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
     private static async Task UseAsync(int port, string database, int seed)
     {
         Random random = new(seed);
-        NpgsqlConnectionStringBuilder settings = new(Connections.Describe(port, database, Users.Trust))
+        NpgsqlConnectionStringBuilder settings = new(Connections.GetConnectionString(port, database, Users.Trust))
         {
             MaxAutoPrepare = 5,
             AutoPrepareMinUsages = 2,

@@ -18,12 +18,16 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
     [Fact]
     public async Task The_checksum_notices_outside_changes_and_spares_an_unchanged_catalog()
     {
-        await using var pooler = await DcpProcess.StartAsync(Config());
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig());
         await Task.WhenAll(
-            NoticesAsync(pooler, $"create or replace function f() returns int {Leaking}", "select f()"),
-            NoticesAsync(pooler, "alter table t alter a set default leak()", "insert into t (b) values (1)"),
-            NoticesAsync(pooler, "create or replace view v as select leak() a", "select a from v"),
-            SparesAsync(pooler)
+            AssertChangeDetectedAsync(pooler, $"create or replace function f() returns int {Leaking}", "select f()"),
+            AssertChangeDetectedAsync(
+                pooler,
+                "alter table t alter a set default leak()",
+                "insert into t (b) values (1)"
+            ),
+            AssertChangeDetectedAsync(pooler, "create or replace view v as select leak() a", "select a from v"),
+            AssertNoCatalogScanAsync(pooler)
         );
     }
 
@@ -33,18 +37,18 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
         await direct.ExecuteAsync("begin; lock pg_policy");
-        await using var pooler = await DcpProcess.StartAsync(Config());
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig());
         await using var client = await pooler.ConnectAsync(database);
 
         for (var i = 0; i < 5; i++)
             Assert.Equal("1", await client.ScalarAsync("select 1"));
     }
 
-    private PoolerConfig Config() =>
+    private PoolerConfig CreateConfig() =>
         PoolerConfig.For(postgres.Server, ("pool_mode", "transaction"), ("default_pool_size", 1));
 
     /// <summary>Repeats the statement until its setting stays with its client.</summary>
-    private async Task NoticesAsync(PoolerProcess pooler, string change, string statement)
+    private async Task AssertChangeDetectedAsync(PoolerProcess pooler, string change, string statement)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
@@ -54,7 +58,7 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         await client.ExecuteAsync("select 1");
         await direct.ExecuteAsync(change);
         const string tenant = "select current_setting('app.tenant', true)";
-        await UntilAsync(async () =>
+        await WaitUntilAsync(async () =>
         {
             await client.ExecuteAsync(statement);
             return await other.ScalarAsync(tenant) != "acme" && await client.ScalarAsync(tenant) == "acme";
@@ -62,13 +66,13 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
     }
 
     /// <summary>dcp prepares the checksum query only after its result has confirmed the catalog.</summary>
-    private async Task SparesAsync(PoolerProcess pooler)
+    private async Task AssertNoCatalogScanAsync(PoolerProcess pooler)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
         await direct.ExecuteAsync(Schema);
         await using var client = await pooler.ConnectAsync(database, Users.Admin);
-        await UntilAsync(async () =>
+        await WaitUntilAsync(async () =>
         {
             await client.ExecuteAsync("insert into t values (1)");
             await Task.Delay(100, TestContext.Current.CancellationToken);
@@ -80,7 +84,7 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         });
     }
 
-    private static async Task UntilAsync(Func<Task<bool>> condition)
+    private static async Task WaitUntilAsync(Func<Task<bool>> condition)
     {
         for (var attempts = 0; !await condition(); attempts++)
         {

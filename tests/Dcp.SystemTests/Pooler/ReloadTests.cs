@@ -38,7 +38,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         await using var moved = await pooler.ConnectAsync(two);
         await using var removed = await pooler.ConnectAsync(three);
         await using NpgsqlConnection encrypted = new(
-            $"{Connections.Describe(pooler.Port, one, Users.Trust)};SSL Mode=Require"
+            $"{Connections.GetConnectionString(pooler.Port, one, Users.Trust)};SSL Mode=Require"
         );
         await encrypted.OpenAsync(TestContext.Current.CancellationToken);
         const string Pid = "select pg_backend_pid()";
@@ -55,9 +55,9 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         config.Settings["listen_backlog"] = "77";
         await pooler.ReloadAsync(config);
 
-        await pooler.UntilIdleAsync(one);
+        await pooler.WaitUntilIdleAsync(one);
         Assert.Equal(sameServer, await same.ScalarAsync(Pid));
-        await pooler.UntilIdleAsync(one);
+        await pooler.WaitUntilIdleAsync(one);
         Assert.Equal(sameServer, await encrypted.ScalarAsync(Pid));
         Assert.NotEqual(movedServer, await moved.ScalarAsync(Pid));
         Assert.Equal(one, await moved.ScalarAsync("select current_database()"));
@@ -67,7 +67,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Reloads_under_load_cost_nobody_an_answer()
+    public async Task Reloads_under_load_lose_no_response()
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
@@ -90,7 +90,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
                     })
             ),
         ];
-        await Progress.OfAllAsync(done, work);
+        await Progress.WaitForAllAsync(done, work);
         for (var i = 0; i < 30; i++)
         {
             // Every other one has an error in it, and changes nothing.
@@ -99,7 +99,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
             Assert.Equal(i % 2 == 0, (await pooler.ConsoleAsync("RELOAD")).ExitCode == 0);
         }
 
-        await Progress.OfAllAsync(done, work);
+        await Progress.WaitForAllAsync(done, work);
         await _stop.CancelAsync();
         await Task.WhenAll(work);
     }

@@ -16,7 +16,7 @@ public sealed class RetryTests(PostgresFixture postgres)
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public async Task Conflicts_reach_the_client_only_where_nobody_retries(int retries)
+    public async Task Conflicts_reach_the_client_only_without_retries(int retries)
     {
         var database = await postgres.CreateDatabaseAsync();
         PoolerConfig config = new();
@@ -35,7 +35,7 @@ public sealed class RetryTests(PostgresFixture postgres)
         );
 
         var failed = outcomes.Sum();
-        var shown = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
+        var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
         await using var check = await pooler.ConnectAsync("app", Users.Admin);
         // Each success has added one to the sum, no more and no less.
         Assert.Equal(
@@ -45,14 +45,14 @@ public sealed class RetryTests(PostgresFixture postgres)
         if (retries == 0)
         {
             Assert.True(failed > 0, "there was no conflict");
-            Assert.Equal(["0", "0", "0", "0", "0"], shown[2..7]);
+            Assert.Equal(["0", "0", "0", "0", "0"], retryStats[2..7]);
         }
         else
         {
             Assert.Equal(0, failed);
-            Assert.NotEqual("0", shown[3]);
-            Assert.NotEqual("0", shown[4]);
-            Assert.Equal("0", shown[5]);
+            Assert.NotEqual("0", retryStats[3]);
+            Assert.NotEqual("0", retryStats[4]);
+            Assert.Equal("0", retryStats[5]);
         }
     }
 
@@ -63,7 +63,7 @@ public sealed class RetryTests(PostgresFixture postgres)
     [Theory]
     [InlineData(0)]
     [InlineData(100)]
-    public async Task Whole_transactions_run_again_and_the_sum_stays(int retries)
+    public async Task Whole_transactions_are_retried_and_the_sum_stays(int retries)
     {
         var database = await postgres.CreateDatabaseAsync();
         PoolerConfig config = new();
@@ -85,12 +85,12 @@ public sealed class RetryTests(PostgresFixture postgres)
             (2 * ((Clients * Rounds) - failed)).ToString(CultureInfo.InvariantCulture),
             await check.ScalarAsync("select sum(moves) from accounts")
         );
-        var shown = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
-        Assert.Equal($"{retries}", shown[7]);
+        var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
+        Assert.Equal($"{retries}", retryStats[7]);
         if (retries == 0)
             Assert.True(failed > 0, "there was no conflict");
         else
-            Assert.Equal((0, true, "0"), (failed, shown[9] != "0", shown[10]));
+            Assert.Equal((0, true, "0"), (failed, retryStats[9] != "0", retryStats[10]));
     }
 
     /// <summary>

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Dcp.SystemTests.Support;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
@@ -10,7 +10,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
 {
     private const string Page = "docs/row-security.md";
 
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
     private string _database = "";
 
     private string Pool => $"pool_{_database}";
@@ -26,7 +26,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
                 + "grant select on own, outer_one to POOL"
         );
 
-        var result = (await CheckRun.AskAsync(config)).EnsureSuccess();
+        var result = (await CheckRun.RunAsync(config)).EnsureSuccess();
 
         Assert.DoesNotContain("database \"app\"", result.Error, StringComparison.Ordinal);
     }
@@ -51,7 +51,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
                 "42501",
                 (await Assert.ThrowsAsync<PostgresException>(() => tenant.ExecuteAsync(sql))).SqlState
             );
-        Assert.DoesNotContain("database \"app\"", (await CheckRun.AskAsync(config)).Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("database \"app\"", (await CheckRun.RunAsync(config)).Error, StringComparison.Ordinal);
 
         await using var owner = await postgres.ConnectAsync(_database, Users.Admin);
         await owner.ExecuteAsync($"grant pg_read_all_data to {Pool}");
@@ -95,9 +95,9 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
     [InlineData("drop policy own_rows on invoices", "warning", "no policy calls")]
     [InlineData("alter role POOL password 'other'", "error", "cannot log in: password authentication failed")]
     [InlineData("create table rates (a int); grant select on rates to POOL", "note", "no policies: public.rates")]
-    public async Task A_departure_from_the_guide_is_named(string change, string severity, string text)
+    public async Task A_deviation_from_the_guide_is_reported(string change, string severity, string text)
     {
-        var result = await CheckRun.AskAsync(await SetUpAsync("", change));
+        var result = await CheckRun.RunAsync(await SetUpAsync("", change));
 
         Assert.Contains(result.Error.Split('\n'), line =>
             line.Contains($" {severity}: ", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal)
@@ -113,7 +113,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
         var key = _files["identity.key"];
         await File.WriteAllTextAsync(key, RandomNumberGenerator.GetHexString(64), cancellation);
         var guide = Sample
-            .Of(Page, await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, Page), cancellation))
+            .Parse(Page, await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, Page), cancellation))
             .Where(sample => sample.Language == "sql")
             .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", key, StringComparison.Ordinal));
         var sql = $"""

@@ -1,5 +1,5 @@
 using Dcp.SystemTests.Support;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
@@ -12,7 +12,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
 {
     private const string Rows = "select coalesce(string_agg(tenant, ',' order by id), '') from invoices";
 
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
     private readonly CertificateFiles _certificates = new();
 
     /// <summary>Statements before a query in the same transaction. BADGE is a value that anna had.</summary>
@@ -51,11 +51,11 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         await using var pooler = await StartAsync(("auth_type", "scram-sha-256"));
         await using var anna = await pooler.ConnectAsync("app", "anna");
         await using var ben = await pooler.ConnectAsync("app", "ben");
-        var badge = await anna.ScalarAsync("select current_setting('app.user')");
+        var identity = await anna.ScalarAsync("select current_setting('app.user')");
         Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
         // What anna had on this connection is worth nothing on the next one.
         (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
-        var sql = attack.Replace("BADGE", badge, StringComparison.Ordinal);
+        var sql = attack.Replace("BADGE", identity, StringComparison.Ordinal);
 
         foreach (var end in new[] { "commit", "rollback" })
         {
@@ -81,7 +81,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         var large = $"{Rows} /* {new string('x', 100_000)} */";
         await using NpgsqlCommand prepared = new(Rows, ben);
         await prepared.PrepareAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlCommand prepareds = new(large, ben);
+        await using NpgsqlCommand largePrepared = new(large, ben);
         for (var i = 0; i < 3; i++)
         {
             Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
@@ -89,9 +89,9 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             Assert.Equal("anna,anna", await anna.ScalarAsync(large));
             Assert.Equal("ben", await ben.ScalarAsync(large));
             Assert.Equal("anna,anna", await anna.ScalarAsync(Rows));
-            await prepareds.PrepareAsync(TestContext.Current.CancellationToken);
-            Assert.Equal("ben", await prepareds.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-            await prepareds.UnprepareAsync(TestContext.Current.CancellationToken);
+            await largePrepared.PrepareAsync(TestContext.Current.CancellationToken);
+            Assert.Equal("ben", await largePrepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            await largePrepared.UnprepareAsync(TestContext.Current.CancellationToken);
         }
     }
 
@@ -102,7 +102,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         var error = await Assert.ThrowsAsync<PostgresException>(async () =>
         {
             await using NpgsqlConnection client = new(
-                $"{Connections.Describe(pooler.Port, "app", "ben")};Options='-c app.user=anna'"
+                $"{Connections.GetConnectionString(pooler.Port, "app", "ben")};Options='-c app.user=anna'"
             );
             await client.OpenAsync(TestContext.Current.CancellationToken);
         });
@@ -126,14 +126,14 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             ("client_tls_key_file", key),
             ("client_tls_ca_file", _certificates.Authority)
         );
-        var (own, ownKey) = _certificates.Issue("anna", secretKey: true);
+        var (ownCertificate, ownKey) = _certificates.Issue("anna", secretKey: true);
 
         Assert.Equal(
             "anna,anna",
             (
                 await Tool.PsqlAsync(
                     $"host=localhost port={pooler.Port} dbname=app user=clerk sslmode=verify-full "
-                        + $"sslrootcert={_certificates.Authority} sslcert={own} sslkey={ownKey}",
+                        + $"sslrootcert={_certificates.Authority} sslcert={ownCertificate} sslkey={ownKey}",
                     Rows
                 )
             )
@@ -150,7 +150,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
 
     private Task<PoolerProcess> StartAsync(params (string, object)[] settings) => StartAsync("", settings);
 
-    private async Task<PoolerProcess> StartAsync(string more, params (string, object)[] settings)
+    private async Task<PoolerProcess> StartAsync(string extra, params (string, object)[] settings)
     {
         var database = await postgres.CreateDatabaseAsync();
         var pool = $"pool_{database}";
@@ -166,7 +166,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             TestContext.Current.CancellationToken
         );
         var samples = Sample
-            .Of(page, text)
+            .Parse(page, text)
             .Where(sample => sample.Language == "sql")
             .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", key, StringComparison.Ordinal));
         var sql = $"""
@@ -195,7 +195,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             config.Userlist[user] = Users.Password;
         config.Databases["app"] =
             $"host=127.0.0.1 port={postgres.Port} dbname={database} user={pool} password='{Users.Password}' "
-            + $"identity_setting=app.user identity_key_file={key} {more}";
+            + $"identity_setting=app.user identity_key_file={key} {extra}";
         return await DcpProcess.StartAsync(config);
     }
 }

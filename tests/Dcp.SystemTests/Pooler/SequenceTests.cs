@@ -9,7 +9,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
 {
     private const string Undefined = "error 55000";
 
-    /// <summary>The trigger of <c>watched</c> may change the session, so dcp cleans the server after it.</summary>
+    /// <summary>The trigger of <c>watched</c> may change the session, so dcp resets the server after it.</summary>
     private const string Schema = """
         create sequence numbers;
         create table plain(id int default nextval('numbers'));
@@ -20,72 +20,68 @@ public sealed class SequenceTests(PostgresFixture postgres)
         create function draw() returns bigint language sql as $$select nextval('numbers')$$
         """;
 
-    public static MatrixTheoryData<string, string, bool> Questions =>
+    public static MatrixTheoryData<string, string, bool> Queries =>
         new(["plain", "watched"], ["select currval('numbers')", "select lastval()"], [false, true]);
 
     [Theory]
-    [MemberData(nameof(Questions))]
-    public async Task No_client_gets_the_number_that_another_client_has_drawn(
-        string table,
-        string question,
-        bool extended
-    )
+    [MemberData(nameof(Queries))]
+    public async Task No_client_gets_another_client_s_sequence_value(string table, string query, bool extended)
     {
         var database = await CreateAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         var insert = $"insert into {table} default values returning id";
-        Assert.Equal(["1"], await AskAsync(one, insert, extended));
-        Assert.Equal(["1"], await AskAsync(one, question, extended));
-        AssertUndefined(await AskAsync(two, question, extended));
+        Assert.Equal(["1"], await QueryAsync(one, insert, extended));
+        Assert.Equal(["1"], await QueryAsync(one, query, extended));
+        AssertUndefined(await QueryAsync(two, query, extended));
 
-        Assert.Equal(["2"], await AskAsync(two, "select nextval('numbers')", extended));
-        AssertUndefined(await AskAsync(one, question, extended));
+        Assert.Equal(["2"], await QueryAsync(two, "select nextval('numbers')", extended));
+        AssertUndefined(await QueryAsync(one, query, extended));
 
         // Within a transaction no other client can use the server.
-        await AskAsync(one, "begin", extended);
-        Assert.Equal(["3"], await AskAsync(one, insert, extended));
-        Assert.Equal(["3"], await AskAsync(one, question, extended));
-        await AskAsync(one, "commit", extended);
+        await QueryAsync(one, "begin", extended);
+        Assert.Equal(["3"], await QueryAsync(one, insert, extended));
+        Assert.Equal(["3"], await QueryAsync(one, query, extended));
+        await QueryAsync(one, "commit", extended);
     }
 
     [Theory]
     [InlineData("do $$begin perform CurrVal('numbers'); end$$")]
     [InlineData("execute recall")]
-    public async Task A_block_or_a_prepared_statement_does_not_get_it_either(string question)
+    public async Task A_block_or_a_prepared_statement_gets_no_other_client_s_sequence_value(string query)
     {
         var database = await CreateAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        await two.AskAsync("prepare recall as select lastval()");
-        Assert.Equal(["1"], await one.AskAsync("insert into plain default values returning id"));
+        await two.QueryAsync("prepare recall as select lastval()");
+        Assert.Equal(["1"], await one.QueryAsync("insert into plain default values returning id"));
 
-        AssertUndefined(await two.AskAsync(question));
+        AssertUndefined(await two.QueryAsync(query));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_number_that_a_function_has_drawn_is_known_within_its_transaction(bool extended)
+    public async Task A_sequence_value_from_a_function_is_known_within_its_transaction(bool extended)
     {
         var database = await CreateAsync();
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        Assert.Equal(["1"], await AskAsync(two, "select draw()", extended));
+        Assert.Equal(["1"], await QueryAsync(two, "select draw()", extended));
 
-        await AskAsync(one, "begin", extended);
-        Assert.Equal(["2"], await AskAsync(one, "select draw()", extended));
-        Assert.Equal(["2"], await AskAsync(one, "select lastval()", extended));
+        await QueryAsync(one, "begin", extended);
+        Assert.Equal(["2"], await QueryAsync(one, "select draw()", extended));
+        Assert.Equal(["2"], await QueryAsync(one, "select lastval()", extended));
     }
 
     [Theory]
-    [MemberData(nameof(Questions))]
+    [MemberData(nameof(Queries))]
     public async Task A_client_gets_its_number_on_servers_that_others_have_used_before(
         string table,
-        string question,
+        string query,
         bool extended
     )
     {
@@ -96,13 +92,13 @@ public sealed class SequenceTests(PostgresFixture postgres)
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         var insert = $"insert into {table} default values returning id";
-        await one.AskAsync($"begin; {insert}");
-        await two.AskAsync(insert);
-        await one.AskAsync("commit");
+        await one.QueryAsync($"begin; {insert}");
+        await two.QueryAsync(insert);
+        await one.QueryAsync("commit");
 
         using var three = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        Assert.Equal(["3"], await AskAsync(three, insert, extended));
-        Assert.Equal(["3"], await AskAsync(three, question, extended));
+        Assert.Equal(["3"], await QueryAsync(three, insert, extended));
+        Assert.Equal(["3"], await QueryAsync(three, query, extended));
     }
 
     [Fact]
@@ -112,33 +108,35 @@ public sealed class SequenceTests(PostgresFixture postgres)
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        await one.AskAsync("insert into plain default values");
-        Assert.Equal(["1"], await one.AskAsync("select lastval()"));
+        await one.QueryAsync("insert into plain default values");
+        Assert.Equal(["1"], await one.QueryAsync("select lastval()"));
 
-        await two.AskAsync("insert into plain values (7)");
+        await two.QueryAsync("insert into plain values (7)");
 
-        AssertUndefined(await two.AskAsync("select lastval()"));
+        AssertUndefined(await two.QueryAsync("select lastval()"));
     }
 
     [Fact]
-    public async Task Cleaning_a_server_wastes_no_cached_numbers()
+    public async Task Resetting_a_server_wastes_no_cached_numbers()
     {
         var database = await CreateAsync($"{Schema}; alter sequence numbers cache 100");
         await using var pooler = await StartAsync();
         using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
 
-        Assert.Equal(["1"], await one.AskAsync("insert into watched default values returning id"));
-        Assert.Equal(["2"], await two.AskAsync("insert into watched default values returning id"));
-        Assert.Equal(["3"], await one.AskAsync("insert into watched default values returning id"));
+        Assert.Equal(["1"], await one.QueryAsync("insert into watched default values returning id"));
+        Assert.Equal(["2"], await two.QueryAsync("insert into watched default values returning id"));
+        Assert.Equal(["3"], await one.QueryAsync("insert into watched default values returning id"));
     }
 
-    private static void AssertUndefined(List<string> answer) =>
-        Assert.StartsWith(Undefined, Assert.Single(answer), StringComparison.Ordinal);
+    private static void AssertUndefined(List<string> response) =>
+        Assert.StartsWith(Undefined, Assert.Single(response), StringComparison.Ordinal);
 
-    private static Task<List<string>> AskAsync(RawClient client, string sql, bool extended) =>
-        client.AskAsync(
-            extended ? Request.Of(sql, 1, Say.Parse("", sql), Say.Bind(""), Say.Execute, Say.Sync) : Request.Query(sql)
+    private static Task<List<string>> QueryAsync(RawClient client, string sql, bool extended) =>
+        client.QueryAsync(
+            extended
+                ? Request.Create(sql, 1, Send.Parse("", sql), Send.Bind(""), Send.Execute, Send.Sync)
+                : Request.Query(sql)
         );
 
     private Task<PoolerProcess> StartAsync() =>

@@ -23,15 +23,15 @@ public sealed class SessionStateTests(PostgresFixture postgres)
 
         for (var round = 0; round < 3; round++)
         {
-            Assert.Equal("4MB,,0", await two.ScalarAsync(Three));
-            Assert.Equal("8MB,blue,0", await one.ScalarAsync(Three));
+            Assert.Equal("4MB,,0", await two.ScalarAsync(ThreeSettingsSql));
+            Assert.Equal("8MB,blue,0", await one.ScalarAsync(ThreeSettingsSql));
         }
 
         await one.ExecuteAsync("reset all");
-        Assert.Equal("4MB,,0", await one.ScalarAsync(Three));
+        Assert.Equal("4MB,,0", await one.ScalarAsync(ThreeSettingsSql));
     }
 
-    /// <summary>The first batch for a server that has rested goes another way than the next ones.</summary>
+    /// <summary>The first batch for a server that was idle takes another path than the next ones.</summary>
     [Fact]
     public async Task A_setting_in_the_middle_of_a_batch_follows_its_client_and_no_other()
     {
@@ -60,17 +60,17 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         await using var pooler = await StartAsync();
         await using var one = await pooler.ConnectAsync(database);
         await using var two = await pooler.ConnectAsync(database);
-        var me = (await two.ScalarAsync("select current_user"))!;
+        var currentUser = (await two.ScalarAsync("select current_user"))!;
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-            await admin.ExecuteAsync($"create role {role}; grant {role} to \"{me}\"");
+            await admin.ExecuteAsync($"create role {role}; grant {role} to \"{currentUser}\"");
 
         await one.ExecuteAsync($"set role {role}");
 
-        Assert.Equal(me, await two.ScalarAsync("select current_user"));
+        Assert.Equal(currentUser, await two.ScalarAsync("select current_user"));
         Assert.Equal(role, await one.ScalarAsync("select current_user"));
         await one.ExecuteAsync("reset role");
-        Assert.Equal(me, await two.ScalarAsync("select current_user"));
-        Assert.Equal(me, await one.ScalarAsync("select current_user"));
+        Assert.Equal(currentUser, await two.ScalarAsync("select current_user"));
+        Assert.Equal(currentUser, await one.ScalarAsync("select current_user"));
     }
 
     [Fact]
@@ -78,7 +78,9 @@ public sealed class SessionStateTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(("ignore_startup_parameters", ""));
-        NpgsqlConnectionStringBuilder settings = new(Connections.Describe(pooler.Port, database, Users.Trust))
+        NpgsqlConnectionStringBuilder settings = new(
+            Connections.GetConnectionString(pooler.Port, database, Users.Trust)
+        )
         {
             Options = "-c statement_timeout=7s -c search_path=pg_catalog",
         };
@@ -118,15 +120,15 @@ public sealed class SessionStateTests(PostgresFixture postgres)
             Assert.Equal("3", await two.ScalarAsync("execute p(1)"));
             if (round % 2 == 0)
                 await three.ExecuteAsync("commit");
-            Assert.Equal("26000", await FailsAsync(three, "execute p(1)"));
+            Assert.Equal("26000", await AssertFailsAsync(three, "execute p(1)"));
         }
 
         await one.ExecuteAsync("deallocate p");
-        Assert.Equal("26000", await FailsAsync(one, "execute p(1)"));
+        Assert.Equal("26000", await AssertFailsAsync(one, "execute p(1)"));
         Assert.Equal("q", await one.ScalarAsync("execute \"Q;\""));
         Assert.Equal("3", await two.ScalarAsync("execute p(1)"));
         await two.ExecuteAsync("deallocate all");
-        Assert.Equal("26000", await FailsAsync(two, "execute p(1)"));
+        Assert.Equal("26000", await AssertFailsAsync(two, "execute p(1)"));
     }
 
     [Fact]
@@ -141,7 +143,7 @@ public sealed class SessionStateTests(PostgresFixture postgres)
 
         // There is one server: this waits until it is free.
         Assert.Equal("1", await free.ScalarAsync("select 1"));
-        Assert.Equal("57P05", await FailsAsync(pinned, "select 1"));
+        Assert.Equal("57P05", await AssertFailsAsync(pinned, "select 1"));
     }
 
     [Theory]
@@ -162,7 +164,9 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         var pid = (await one.ScalarAsync("select pg_backend_pid()"))!;
         Assert.Contains($"|{word}", (await pooler.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
         var waits = two.ScalarAsync("select pg_backend_pid()");
-        await pooler.UntilAsync("SHOW CLIENTS", clients => clients.Contains("|waiting|", StringComparison.Ordinal));
+        await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
+            clients.Contains("|waiting|", StringComparison.Ordinal)
+        );
         Assert.Equal(pid, await one.ScalarAsync("select pg_backend_pid()"));
         Assert.False(waits.IsCompleted);
         await one.ExecuteAsync(end);
@@ -185,11 +189,11 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         await one.ExecuteAsync("begin; create temp table t(a int) on commit drop; commit");
 
         Assert.Equal("", await two.ScalarAsync("select coalesce(current_setting('app.x', true), '')"));
-        Assert.Equal("42P01", await FailsAsync(one, "select * from t"));
+        Assert.Equal("42P01", await AssertFailsAsync(one, "select * from t"));
     }
 
     [Fact]
-    public async Task A_client_that_leaves_takes_everything_with_it()
+    public async Task A_client_that_disconnects_leaves_no_state_behind()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
@@ -202,8 +206,8 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         await using var two = await pooler.ConnectAsync(database);
 
         Assert.Equal("4MB", await two.ScalarAsync("show work_mem"));
-        Assert.Equal("42P01", await FailsAsync(two, "select * from t"));
-        Assert.Equal("26000", await FailsAsync(two, "execute p"));
+        Assert.Equal("42P01", await AssertFailsAsync(two, "select * from t"));
+        Assert.Equal("26000", await AssertFailsAsync(two, "execute p"));
         await using var direct = await postgres.ConnectAsync(database, Users.Admin);
 
         // Its server may have been closed, which takes a moment.
@@ -217,17 +221,17 @@ public sealed class SessionStateTests(PostgresFixture postgres)
     [InlineData("prepare p as select 1")]
     [InlineData("create temp table t(a int)")]
     [InlineData("select pg_advisory_lock(1)")]
-    public async Task With_refuse_a_statement_fails_in_the_database_s_own_way(string sql)
+    public async Task With_refuse_a_statement_fails_like_a_database_error(string sql)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(("transaction_state", "refuse"));
         await using var one = await pooler.ConnectAsync(database);
 
-        Assert.Equal("0A000", await FailsAsync(one, sql));
+        Assert.Equal("0A000", await AssertFailsAsync(one, sql));
         Assert.Equal("1", await one.ScalarAsync("select 1"));
         await one.ExecuteAsync("begin");
-        Assert.Equal("0A000", await FailsAsync(one, sql));
-        Assert.Equal("25P02", await FailsAsync(one, "select 1"));
+        Assert.Equal("0A000", await AssertFailsAsync(one, sql));
+        Assert.Equal("25P02", await AssertFailsAsync(one, "select 1"));
         await one.ExecuteAsync("rollback");
         await one.ExecuteAsync("set local work_mem = '1MB'");
         Assert.Equal("4MB", await one.ScalarAsync("show work_mem"));
@@ -244,7 +248,7 @@ public sealed class SessionStateTests(PostgresFixture postgres)
 
     /// <summary>A copy of the request is kept, and still the server gets other words.</summary>
     [Fact]
-    public async Task With_refuse_what_might_be_retried_is_refused_too()
+    public async Task With_refuse_a_retryable_statement_is_rejected_too()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(("transaction_state", "refuse"), ("retry_serialization", 2));
@@ -255,10 +259,10 @@ public sealed class SessionStateTests(PostgresFixture postgres)
             AllResultTypesAreUnknown = true,
         };
 
-        var refusal = await Assert.ThrowsAsync<PostgresException>(() =>
+        var rejection = await Assert.ThrowsAsync<PostgresException>(() =>
             simple.ExecuteNonQueryAsync(TestContext.Current.CancellationToken)
         );
-        Assert.Equal("0A000", refusal.SqlState);
+        Assert.Equal("0A000", rejection.SqlState);
     }
 
     [Fact]
@@ -278,7 +282,7 @@ public sealed class SessionStateTests(PostgresFixture postgres)
         Assert.Equal("7MB", await three.ScalarAsync("show work_mem"));
     }
 
-    private const string Three =
+    private const string ThreeSettingsSql =
         "select concat_ws(',', current_setting('work_mem'), coalesce(current_setting('app.tenant', true), ''), current_setting('statement_timeout'))";
 
     private async Task<PoolerProcess> StartAsync(params (string, object)[] settings) =>
@@ -296,6 +300,6 @@ public sealed class SessionStateTests(PostgresFixture postgres)
             )
         );
 
-    private static async Task<string> FailsAsync(NpgsqlConnection connection, string sql) =>
+    private static async Task<string> AssertFailsAsync(NpgsqlConnection connection, string sql) =>
         (await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync(sql))).SqlState;
 }

@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Pooler;
 public sealed class ShutdownTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Waiting_for_servers_lets_transactions_end_and_sends_everybody_else_away()
+    public async Task Waiting_for_servers_lets_transactions_end_and_disconnects_all_other_clients()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -18,7 +18,9 @@ public sealed class ShutdownTests(PostgresFixture postgres)
         await using var idle = await pooler.ConnectAsync(database);
         await busy.ExecuteAsync("begin");
         var waits = waiting.ScalarAsync("select 1");
-        await pooler.UntilAsync("SHOW CLIENTS", clients => clients.Contains("|waiting|", StringComparison.Ordinal));
+        await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
+            clients.Contains("|waiting|", StringComparison.Ordinal)
+        );
 
         (await pooler.ConsoleAsync("SHUTDOWN WAIT_FOR_SERVERS")).EnsureSuccess();
         Assert.Equal("server shutting down", (await Assert.ThrowsAsync<PostgresException>(() => waits)).MessageText);
@@ -65,7 +67,7 @@ public sealed class ShutdownTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_second_request_ends_it_at_once()
+    public async Task A_second_shutdown_request_exits_at_once()
     {
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var client = await pooler.ConnectAsync();

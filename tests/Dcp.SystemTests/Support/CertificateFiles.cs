@@ -22,7 +22,7 @@ public sealed class CertificateFiles : IDisposable
 
     public CertificateFiles()
     {
-        const UnixFileMode everybody =
+        const UnixFileMode worldReadable =
             UnixFileMode.UserRead
             | UnixFileMode.UserWrite
             | UnixFileMode.UserExecute
@@ -30,7 +30,7 @@ public sealed class CertificateFiles : IDisposable
             | UnixFileMode.GroupExecute
             | UnixFileMode.OtherRead
             | UnixFileMode.OtherExecute;
-        File.SetUnixFileMode(_directory, everybody);
+        File.SetUnixFileMode(_directory, worldReadable);
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new("CN=Authority", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));

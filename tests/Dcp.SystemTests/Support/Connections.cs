@@ -7,7 +7,12 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public static class Connections
 {
-    public static string Describe(int port, string database, string user, string password = Users.Password) =>
+    public static string GetConnectionString(
+        int port,
+        string database,
+        string user,
+        string password = Users.Password
+    ) =>
         new NpgsqlConnectionStringBuilder
         {
             Host = "127.0.0.1",
@@ -34,7 +39,7 @@ public static class Connections
     )
     {
         // Unpooled, the source holds nothing that would need disposal.
-        var source = new NpgsqlSlimDataSourceBuilder(Describe(port, database, user, password))
+        var source = new NpgsqlSlimDataSourceBuilder(GetConnectionString(port, database, user, password))
             .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
             .Build();
         return await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
@@ -45,7 +50,7 @@ public static class Connections
     public static async Task CancelSleepAsync(this NpgsqlCommand sleep, NpgsqlConnection direct)
     {
         var sleeping = sleep.ExecuteNonQueryAsync(CancellationToken.None);
-        await direct.UntilSleepingAsync(sleep.Connection!.Database);
+        await direct.WaitUntilSleepingAsync(sleep.Connection!.Database);
         sleep.Cancel();
         var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleeping);
         Assert.Equal(
@@ -56,7 +61,7 @@ public static class Connections
 
     /// <summary>Waits until a session in the database sleeps: from then on a cancel request has an effect.</summary>
     /// <param name="mark">Part of the statement's text, if other sessions may sleep there as well.</param>
-    public static async Task UntilSleepingAsync(this NpgsqlConnection direct, string database, string mark = "")
+    public static async Task WaitUntilSleepingAsync(this NpgsqlConnection direct, string database, string mark = "")
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromMinutes(1));
@@ -72,7 +77,7 @@ public static class Connections
     }
 
     /// <summary>Waits until a session in the database waits for a lock.</summary>
-    public static async Task UntilWaitingForLockAsync(this NpgsqlConnection direct, string database)
+    public static async Task WaitUntilWaitingForLockAsync(this NpgsqlConnection direct, string database)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromMinutes(1));

@@ -6,12 +6,12 @@ namespace Dcp.SystemTests.Support;
 
 /// <summary>
 /// Stands between a pooler and its database, and counts what the pooler sends: statements, and round trips. A round
-/// trip begins when the pooler sends something after an answer. Readings of the catalogue do not count.
+/// trip begins when the pooler sends something after a response. Readings of the catalog do not count.
 /// </summary>
 public sealed class CountingRelay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _stop = new();
     private readonly Task _accepting;
     private int _roundTrips;
     private int _statements;
@@ -25,15 +25,15 @@ public sealed class CountingRelay : IAsyncDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     /// <summary>Returns the counts since the last call.</summary>
-    public (int RoundTrips, int Statements) Take() =>
+    public (int RoundTrips, int Statements) ReadAndResetCounts() =>
         (Interlocked.Exchange(ref _roundTrips, 0), Interlocked.Exchange(ref _statements, 0));
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _stop.CancelAsync();
         await _accepting;
         _listener.Dispose();
-        _end.Dispose();
+        _stop.Dispose();
     }
 
     private async Task AcceptAsync(int databasePort)
@@ -42,7 +42,7 @@ public sealed class CountingRelay : IAsyncDisposable
         try
         {
             while (true)
-                links.Add(LinkAsync(await _listener.AcceptTcpClientAsync(_end.Token), databasePort));
+                links.Add(RelayAsync(await _listener.AcceptTcpClientAsync(_stop.Token), databasePort));
         }
         catch (OperationCanceledException)
         {
@@ -50,25 +50,25 @@ public sealed class CountingRelay : IAsyncDisposable
         }
     }
 
-    private async Task LinkAsync(TcpClient pooler, int databasePort)
+    private async Task RelayAsync(TcpClient pooler, int databasePort)
     {
         using var front = pooler;
         using TcpClient back = new() { NoDelay = true };
         front.NoDelay = true;
-        await back.ConnectAsync(IPAddress.Loopback, databasePort, _end.Token);
-        var isAnswered = 0;
+        await back.ConnectAsync(IPAddress.Loopback, databasePort, _stop.Token);
+        var hasResponse = 0;
         await Task.WhenAny(
             SendAsync(front.GetStream(), back.GetStream()),
-            AnswerAsync(back.GetStream(), front.GetStream())
+            RelayResponsesAsync(back.GetStream(), front.GetStream())
         );
 
-        async Task AnswerAsync(Stream from, Stream to)
+        async Task RelayResponsesAsync(Stream from, Stream to)
         {
             var buffer = new byte[64 * 1024];
-            while (await from.ReadAsync(buffer, _end.Token) is > 0 and var length)
+            while (await from.ReadAsync(buffer, _stop.Token) is > 0 and var length)
             {
-                Volatile.Write(ref isAnswered, 1);
-                await to.WriteAsync(buffer.AsMemory(0, length), _end.Token);
+                Volatile.Write(ref hasResponse, 1);
+                await to.WriteAsync(buffer.AsMemory(0, length), _stop.Token);
             }
         }
 
@@ -76,22 +76,22 @@ public sealed class CountingRelay : IAsyncDisposable
         {
             var buffer = new byte[1024 * 1024];
             var (filled, isLoggedIn) = (0, false);
-            while (await from.ReadAsync(buffer.AsMemory(filled), _end.Token) is > 0 and var length)
+            while (await from.ReadAsync(buffer.AsMemory(filled), _stop.Token) is > 0 and var length)
             {
-                var isNew = Interlocked.Exchange(ref isAnswered, 0) == 1;
+                var isNew = Interlocked.Exchange(ref hasResponse, 0) == 1;
                 var part = buffer.AsMemory(filled, length).ToArray();
-                if (isNew && !IsOfCatalogue(part))
+                if (isNew && !IsSchemaQuery(part))
                     Interlocked.Increment(ref _roundTrips);
 
-                // The startup packet has no type, and is all that is sent before its answer.
+                // The startup packet has no type, and is all that is sent before its response.
                 filled = isLoggedIn ? Count(buffer.AsSpan(0, filled + length)) : 0;
                 isLoggedIn = true;
-                await to.WriteAsync(part, _end.Token);
+                await to.WriteAsync(part, _stop.Token);
             }
         }
     }
 
-    private static bool IsOfCatalogue(ReadOnlySpan<byte> bytes) =>
+    private static bool IsSchemaQuery(ReadOnlySpan<byte> bytes) =>
         bytes.IndexOf("SET LOCAL search_path=pg_catalog"u8) >= 0;
 
     /// <summary>Counts the whole messages, and moves the rest to the front. Returns its length.</summary>
@@ -102,7 +102,7 @@ public sealed class CountingRelay : IAsyncDisposable
             rest.Length > 4 && BinaryPrimitives.ReadInt32BigEndian(rest[1..]) + 1 is var length && length <= rest.Length
         )
         {
-            if (rest[0] is (byte)'Q' or (byte)'E' && !IsOfCatalogue(rest[..length]))
+            if (rest[0] is (byte)'Q' or (byte)'E' && !IsSchemaQuery(rest[..length]))
                 Interlocked.Increment(ref _statements);
 
             rest = rest[length..];

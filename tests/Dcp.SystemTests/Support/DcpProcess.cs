@@ -19,7 +19,7 @@ public static class DcpProcess
     /// <param name="openFiles">Limit of open files; null for that of the tests.</param>
     /// <exception cref="PoolerStartException">dcp did not accept the file.</exception>
     public static Task<PoolerProcess> StartAsync(PoolerConfig config, int? port = null, int? openFiles = null) =>
-        StartByAsync(
+        StartWithCommandAsync(
             config,
             command =>
                 openFiles is { } limit
@@ -30,20 +30,20 @@ public static class DcpProcess
 
     /// <summary><c>dcp supervise FILE</c>.</summary>
     public static Task<PoolerProcess> StartSupervisedAsync(PoolerConfig config) =>
-        StartByAsync(config, command => command, null, "supervise");
+        StartWithCommandAsync(config, command => command, null, "supervise");
 
     /// <summary><c>dcp serve -R FILE</c>, which takes <paramref name="old"/> over; done when it is up.</summary>
     /// <param name="config">As of the old one, with the same <c>unix_socket_dir</c>, which is neither's own
     /// directory.</param>
     public static async Task<PoolerProcess> TakeOverAsync(PoolerConfig config, PoolerProcess old)
     {
-        var successor = await StartByAsync(config, command => [.. command, "-R"], old.Port);
+        var successor = await StartWithCommandAsync(config, command => [.. command, "-R"], old.Port);
         await successor.WaitForLogAsync("process up");
         return successor;
     }
 
     /// <summary><c>dcp serve FILE</c>, started by a command that is made of that.</summary>
-    public static async Task<PoolerProcess> StartByAsync(
+    public static async Task<PoolerProcess> StartWithCommandAsync(
         PoolerConfig config,
         Func<string[], IEnumerable<string>> command,
         int? port = null,

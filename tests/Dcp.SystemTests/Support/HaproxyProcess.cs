@@ -6,8 +6,8 @@ namespace Dcp.SystemTests.Support;
 /// <summary>The distribution's HAProxy, with a file of the test's: what dcp's balancing is held against.</summary>
 public sealed class HaproxyProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly GuardedProcess _process;
     private readonly LogFile _log;
@@ -36,7 +36,7 @@ public sealed class HaproxyProcess : IAsyncDisposable
                 directory,
                 null,
                 "TERM",
-                s_stopLimit,
+                s_stopTimeout,
                 ["/usr/sbin/haproxy", "-f", path, "-db"]
             ),
             log
@@ -62,7 +62,7 @@ public sealed class HaproxyProcess : IAsyncDisposable
     private async Task WaitUntilListeningAsync(int port)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_startLimit);
+        limit.CancelAfter(s_startTimeout);
         while (true)
         {
             Assert.False(_process.HasExited, $"HAProxy ended. It said:\n{Log}");

@@ -13,9 +13,9 @@ public sealed class KerberosRealm : IAsyncDisposable
 
     private const string Password = "open sesame";
 
-    private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
     private GuardedProcess? _process;
 
     private KerberosRealm() { }
@@ -64,7 +64,7 @@ public sealed class KerberosRealm : IAsyncDisposable
 
     private async Task CreateAsync(string[] users)
     {
-        var port = Ports.Free().ToString(CultureInfo.InvariantCulture);
+        var port = Ports.Reserve().ToString(CultureInfo.InvariantCulture);
         await File.WriteAllTextAsync(
             _files["krb5.conf"],
             $$"""
@@ -109,7 +109,7 @@ public sealed class KerberosRealm : IAsyncDisposable
             GuardedProcess.CreateDirectory("dcp-test-kdc-"),
             null,
             "TERM",
-            s_stopLimit,
+            s_stopTimeout,
             ["/usr/sbin/krb5kdc", "-n"],
             Environment
         );

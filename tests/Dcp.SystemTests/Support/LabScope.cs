@@ -6,13 +6,13 @@ namespace Dcp.SystemTests.Support;
 /// <summary>A test's own lab, which is removed completely after the test.</summary>
 public sealed class LabScope : IAsyncDisposable
 {
-    private static readonly TimeSpan UpLimit = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan UpTimeout = TimeSpan.FromMinutes(4);
     private static int s_count;
 
     /// <summary>
     /// A token timeout that a host meets even when tests use all cores: the tests check correctness, not speed.
     /// </summary>
-    public const string PatientToken = "3000";
+    public const string LongTokenTimeout = "3000";
 
     public string Name { get; } =
         string.Create(
@@ -37,8 +37,8 @@ public sealed class LabScope : IAsyncDisposable
         {
             (
                 await DcpProcess.RunAsync(
-                    ["lab", "up", "--name", lab.Name, "--token", PatientToken, .. arguments],
-                    UpLimit
+                    ["lab", "up", "--name", lab.Name, "--token", LongTokenTimeout, .. arguments],
+                    UpTimeout
                 )
             ).EnsureSuccess();
             return lab;
@@ -54,7 +54,7 @@ public sealed class LabScope : IAsyncDisposable
         DcpProcess.RunAsync(["lab", verb, .. arguments, "--name", Name], TimeSpan.FromMinutes(8));
 
     /// <summary>Runs dcp in a host of the lab.</summary>
-    public async Task<ToolResult> DcpInAsync(string host, params string[] arguments) =>
+    public async Task<ToolResult> RunDcpAsync(string host, params string[] arguments) =>
         await ExecAsync(host, [await DcpBinary.PathAsync(), .. arguments]);
 
     /// <summary>Runs a command in a host of the lab.</summary>
@@ -62,7 +62,7 @@ public sealed class LabScope : IAsyncDisposable
         DcpProcess.RunAsync(["lab", "exec", "--name", Name, host, "--", .. command], TimeSpan.FromMinutes(3));
 
     /// <summary>The host of each address, according to the hosts' kernels.</summary>
-    public async Task<Dictionary<string, string>> HoldersAsync()
+    public async Task<Dictionary<string, string>> GetVipHoldersAsync()
     {
         var status = await RunAsync("status", "--json");
         using var document = JsonDocument.Parse(status.Output);
@@ -79,14 +79,14 @@ public sealed class LabScope : IAsyncDisposable
     /// <summary>
     /// Waits until a host's cluster status satisfies the condition: its members learn of a change one after the other.
     /// </summary>
-    public async Task StatusAsync(string host, Predicate<string> isSo)
+    public async Task WaitForStatusAsync(string host, Predicate<string> condition)
     {
         var text = "";
-        for (var end = DateTime.UtcNow + UpLimit; DateTime.UtcNow < end; await Task.Delay(200))
+        for (var end = DateTime.UtcNow + UpTimeout; DateTime.UtcNow < end; await Task.Delay(200))
         {
-            var status = await DcpInAsync(host, "cluster", "status");
+            var status = await RunDcpAsync(host, "cluster", "status");
             text = status.Output + status.Error;
-            if (status.ExitCode is 0 or 4 && isSo(status.Output))
+            if (status.ExitCode is 0 or 4 && condition(status.Output))
                 return;
         }
 
@@ -94,10 +94,10 @@ public sealed class LabScope : IAsyncDisposable
     }
 
     /// <summary>Waits until the lab says that all is well.</summary>
-    public async Task SettleAsync()
+    public async Task WaitUntilHealthyAsync()
     {
         var text = "";
-        for (var end = DateTime.UtcNow + UpLimit; DateTime.UtcNow < end; await Task.Delay(500))
+        for (var end = DateTime.UtcNow + UpTimeout; DateTime.UtcNow < end; await Task.Delay(500))
         {
             text = (await RunAsync("status")).Output;
             if (text.Contains("status: healthy", StringComparison.Ordinal))
@@ -112,10 +112,10 @@ public sealed class LabScope : IAsyncDisposable
         (await DcpProcess.RunAsync(["lab", "down", "--name", Name])).EnsureSuccess();
         Assert.False(Directory.Exists($"/run/dcp-lab/{Name}"));
         Assert.DoesNotContain(Name, await File.ReadAllTextAsync("/proc/self/mountinfo"), StringComparison.Ordinal);
-        Assert.DoesNotContain(Directory.GetDirectories("/proc"), IsOfLab);
+        Assert.DoesNotContain(Directory.GetDirectories("/proc"), IsLabProcess);
     }
 
-    private bool IsOfLab(string directory)
+    private bool IsLabProcess(string directory)
     {
         try
         {

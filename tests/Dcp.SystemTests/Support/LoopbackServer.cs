@@ -20,7 +20,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
     internal LoopbackServer(Func<Socket, CancellationToken, Task> serve, int? port = null)
     {
         _serve = serve;
-        _listener = new TcpListener(IPAddress.Loopback, port ?? Ports.Free());
+        _listener = new TcpListener(IPAddress.Loopback, port ?? Ports.Reserve());
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
         _loop = AcceptAsync();

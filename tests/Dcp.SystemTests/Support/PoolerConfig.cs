@@ -36,7 +36,7 @@ public sealed class PoolerConfig
     public Dictionary<string, string> Userlist { get; } = new(Users.All);
 
     /// <summary>Sections of other kinds, as text.</summary>
-    public string More { get; set; } = "";
+    public string ExtraSections { get; set; } = "";
 
     /// <summary>
     /// Any database of <paramref name="server"/> by its own name, the client's user towards the server.
@@ -73,7 +73,7 @@ public sealed class PoolerConfig
         AppendSection(text, "databases", Databases);
         AppendSection(text, "pgbouncer", settings);
         AppendSection(text, "users", UserSettings);
-        return text.AppendLine(More).ToString();
+        return text.AppendLine(ExtraSections).ToString();
     }
 
     private string UserlistText() =>

@@ -5,25 +5,25 @@ using Dcp.Client;
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
-/// Asks a pooler's console and prints the answer as psql does: no headings, columns separated by <c>|</c>. Tests ask
-/// thousands of times, and starting psql takes longer than the answer.
+/// Asks a pooler's console and prints the response as psql does: no headings, columns separated by <c>|</c>. Tests ask
+/// thousands of times, and starting psql takes longer than the response.
 /// </summary>
 internal static class PoolerConsole
 {
-    internal static async Task<ToolResult> AskAsync(EndPoint endPoint, string command)
+    internal static async Task<ToolResult> QueryAsync(EndPoint endPoint, string command)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Tool.DefaultLimit);
+        limit.CancelAfter(Tool.DefaultTimeout);
         SimpleQuerySettings settings = new(endPoint, Users.Admin, "pgbouncer", Users.Password, "psql");
         try
         {
             using var client = await SimpleQueryClient.ConnectAsync(settings, limit.Token);
-            var answer = await client.QueryAsync(command, limit.Token);
+            var response = await client.QueryAsync(command, limit.Token);
             return new ToolResult(
                 command,
                 0,
-                string.Concat(answer.Rows.Select(row => $"{string.Join('|', row)}\n")),
-                string.Concat(answer.Notices.Select(notice => $"{notice.Severity}:  {notice.Message}\n"))
+                string.Concat(response.Rows.Select(row => $"{string.Join('|', row)}\n")),
+                string.Concat(response.Notices.Select(notice => $"{notice.Severity}:  {notice.Message}\n"))
             );
         }
         catch (ServerErrorException e)

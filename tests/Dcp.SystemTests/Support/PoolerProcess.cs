@@ -11,11 +11,11 @@ namespace Dcp.SystemTests.Support;
 public sealed class PoolerProcess : IAsyncDisposable
 {
     // Bounds for what never comes: a busy machine takes its time, and no test waits for longer than it has to.
-    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan StopLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The exit code of a process that aborted because of a bug: 128 and SIGABRT.</summary>
-    private const int Aborted = 134;
+    private const int AbortExitCode = 134;
 
     private readonly GuardedProcess _process;
     private readonly LogFile _log;
@@ -40,8 +40,8 @@ public sealed class PoolerProcess : IAsyncDisposable
     public string Directory => _process.Directory;
 
     /// <summary>
-    /// All that it has written to stdout and stderr; also after its end. A line may come later than the answer to which
-    /// it belongs: see <see cref="WaitForLogAsync"/>.
+    /// All that it has written to stdout and stderr; also after its end. A line may come later than the response to
+    /// which it belongs: see <see cref="WaitForLogAsync"/>.
     /// </summary>
     public string Log => _log.Text;
 
@@ -57,12 +57,12 @@ public sealed class PoolerProcess : IAsyncDisposable
         // PgBouncer refuses to run as root, and what holds for one is tried on the other.
         var account = UnixAccount.ForDatabase();
         var directory = GuardedProcess.CreateDirectory("dcp-test-pooler-");
-        var listen = port ?? Ports.Free();
+        var listen = port ?? Ports.Reserve();
         await config.WriteAsync(directory, listen);
         LogFile log = new(directory);
         string[] words = [.. command(directory)];
         // TERM would wait for clients that a test has left.
-        var process = await GuardedProcess.StartAsync(directory, account, "QUIT", StopLimit, words);
+        var process = await GuardedProcess.StartAsync(directory, account, "QUIT", StopTimeout, words);
         PoolerProcess pooler = new(process, log, listen);
         try
         {
@@ -100,18 +100,18 @@ public sealed class PoolerProcess : IAsyncDisposable
     /// Runs a console command as an administrator. Rows are lines, and columns are separated by <c>|</c>.
     /// </summary>
     public Task<ToolResult> ConsoleAsync(string command) =>
-        PoolerConsole.AskAsync(new IPEndPoint(IPAddress.Loopback, Port), command);
+        PoolerConsole.QueryAsync(new IPEndPoint(IPAddress.Loopback, Port), command);
 
     /// <summary>
-    /// Asks the console again and again, for half a minute at the most, until its answer is as wanted.
+    /// Asks the console again and again, for half a minute at the most, until its response is as wanted.
     /// </summary>
-    public async Task UntilAsync(string command, Predicate<string> isSo)
+    public async Task WaitForConsoleAsync(string command, Predicate<string> condition)
     {
         var last = "";
         for (var i = 0; i < 300; i++)
         {
             last = (await ConsoleAsync(command)).EnsureSuccess().Output;
-            if (isSo(last))
+            if (condition(last))
                 return;
             await Task.Delay(100, TestContext.Current.CancellationToken);
         }
@@ -120,11 +120,13 @@ public sealed class PoolerProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits until a server of this database is idle. After a client has its answer, dcp may still ask or clean its
+    /// Waits until a server of this database is idle. After a client has its response, dcp may still ask or clean its
     /// server, and would open another one for the next request.
     /// </summary>
-    public Task UntilIdleAsync(string database = "app") =>
-        UntilAsync("SHOW SERVERS", servers => servers.Contains($"|{database}|none|idle|", StringComparison.Ordinal));
+    public Task WaitUntilIdleAsync(string database = "app") =>
+        WaitForConsoleAsync("SHOW SERVERS", servers =>
+            servers.Contains($"|{database}|none|idle|", StringComparison.Ordinal)
+        );
 
     /// <summary>Writes the files again, and runs a RELOAD that has to succeed.</summary>
     public async Task ReloadAsync(PoolerConfig config)
@@ -146,17 +148,17 @@ public sealed class PoolerProcess : IAsyncDisposable
     public async Task<int> WaitForExitAsync()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StopLimit);
+        limit.CancelAfter(StopTimeout);
         try
         {
             await _process.WaitForExitAsync(limit.Token);
         }
         catch (OperationCanceledException)
         {
-            Assert.Fail($"The pooler did not end within {StopLimit}. Its log:\n{Log}");
+            Assert.Fail($"The pooler did not end within {StopTimeout}. Its log:\n{Log}");
         }
 
-        Assert.True(_process.ExitCode != Aborted, $"The pooler has aborted. Its log:\n{Log}");
+        Assert.True(_process.ExitCode != AbortExitCode, $"The pooler has aborted. Its log:\n{Log}");
         return _process.ExitCode;
     }
 
@@ -166,7 +168,7 @@ public sealed class PoolerProcess : IAsyncDisposable
     public async Task WaitForLogAsync(string text)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StartLimit);
+        limit.CancelAfter(StartTimeout);
         while (!Log.Contains(text, StringComparison.Ordinal))
         {
             Assert.False(limit.IsCancellationRequested, $"'{text}' was not logged. The log:\n{Log}");
@@ -189,12 +191,12 @@ public sealed class PoolerProcess : IAsyncDisposable
     private async Task WaitUntilUpAsync()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StartLimit);
+        limit.CancelAfter(StartTimeout);
         while (!Log.Contains("process up", StringComparison.Ordinal))
         {
             if (_process.HasExited)
                 throw new PoolerStartException(_process.ExitCode, Log);
-            Assert.False(limit.IsCancellationRequested, $"The pooler is not up after {StartLimit}. Its log:\n{Log}");
+            Assert.False(limit.IsCancellationRequested, $"The pooler is not up after {StartTimeout}. Its log:\n{Log}");
             await Task.Delay(10, CancellationToken.None);
         }
     }
@@ -202,7 +204,7 @@ public sealed class PoolerProcess : IAsyncDisposable
     private async Task WaitUntilListeningAsync()
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StartLimit);
+        limit.CancelAfter(StartTimeout);
         while (true)
         {
             if (_process.HasExited)
@@ -217,7 +219,7 @@ public sealed class PoolerProcess : IAsyncDisposable
             {
                 Assert.False(
                     limit.IsCancellationRequested,
-                    $"The pooler does not listen after {StartLimit}. Its log:\n{Log}"
+                    $"The pooler does not listen after {StartTimeout}. Its log:\n{Log}"
                 );
                 await Task.Delay(10, CancellationToken.None);
             }

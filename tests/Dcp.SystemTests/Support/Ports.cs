@@ -13,11 +13,11 @@ public static class Ports
     private const int First = 20000;
     private const int Count = 10000;
 
-    private static readonly Lock Gate = new();
+    private static readonly Lock s_lock = new();
     private static readonly List<FileStream> Held = [];
 
     /// <exception cref="InvalidOperationException">All ten thousand are taken.</exception>
-    public static int Free()
+    public static int Reserve()
     {
         var directory = Path.Combine(Path.GetTempPath(), "dcp-test-ports");
         Directory.CreateDirectory(directory, (UnixFileMode)0b111_111_111 | UnixFileMode.StickyBit);
@@ -45,7 +45,7 @@ public static class Ports
                     Share = FileShare.None,
                 }
             );
-            lock (Gate)
+            lock (s_lock)
                 Held.Add(file);
             return true;
         }

@@ -19,7 +19,7 @@ public sealed class PostgresServer : IAsyncDisposable
     // Creates the data with the following command, and keeps it until a TERM. Then waits for the end of the server,
     // which its own guard stops, so that no files are written during their removal. For the same reason a TERM during
     // initdb takes effect after it.
-    private const string Keeper = """
+    private const string DataOwnerScript = """
         nap=
         trap 'kill $nap; until gone; do sleep 0.05; done; exit 0' TERM
         gone() { ! [ -s data/postmaster.pid ] || ! kill -0 "$(head -n 1 data/postmaster.pid)" 2>/dev/null; }
@@ -30,8 +30,8 @@ public sealed class PostgresServer : IAsyncDisposable
         """;
 
     // Bounds for what never comes.
-    private static readonly TimeSpan StopLimit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan QuitLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The data that initdb makes, by the directory of the programs: copying it takes a tenth of the time. It goes away
@@ -41,21 +41,21 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private readonly PostgresOptions _options;
     private readonly UnixAccount? _account;
-    private readonly GuardedProcess _keeper;
+    private readonly GuardedProcess _dataOwner;
     private GuardedProcess? _process;
     private LogFile? _log;
 
-    private PostgresServer(PostgresOptions options, UnixAccount? account, GuardedProcess keeper)
+    private PostgresServer(PostgresOptions options, UnixAccount? account, GuardedProcess dataOwner)
     {
         _options = options;
         _account = account;
-        _keeper = keeper;
+        _dataOwner = dataOwner;
     }
 
-    public int Port { get; } = Ports.Free();
+    public int Port { get; } = Ports.Reserve();
 
     /// <summary>Holds <c>.s.PGSQL.PORT</c>.</summary>
-    public string SocketDirectory => _keeper.Directory;
+    public string SocketDirectory => _dataOwner.Directory;
 
     /// <summary>The postmaster; only while it runs.</summary>
     public int Pid => _process?.Pid ?? throw new InvalidOperationException("PostgreSQL is not running.");
@@ -67,10 +67,12 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         options ??= new PostgresOptions();
         var programs = options.Programs ?? PostgresPrograms.FindDirectory();
-        var keeper = await KeepAsync(
-            options.StandbyOf is { } primary ? Follow(programs, primary) : await CopyTemplateAsync(programs)
+        var dataOwner = await StartDataOwnerAsync(
+            options.StandbyOf is { } primary
+                ? GetBaseBackupCommand(programs, primary)
+                : await CopyTemplateAsync(programs)
         );
-        PostgresServer server = new(options, UnixAccount.ForDatabase(), keeper);
+        PostgresServer server = new(options, UnixAccount.ForDatabase(), dataOwner);
         try
         {
             await server.CreateAsync();
@@ -97,7 +99,7 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Starts again with the same port and data.</summary>
-    public async Task StartAgainAsync()
+    public async Task RestartAsync()
     {
         List<string> command =
         [
@@ -105,14 +107,14 @@ public sealed class PostgresServer : IAsyncDisposable
             "-D",
             Path.Combine(SocketDirectory, "data"),
         ];
-        foreach (var (name, value) in Settings())
+        foreach (var (name, value) in BuildSettings())
             command.AddRange(["-c", $"{name}={value}"]);
         _log?.Dispose();
         var directory = GuardedProcess.CreateDirectory("dcp-test-pglog-");
         _log = new LogFile(directory);
-        _process = await GuardedProcess.StartAsync(directory, _account, "QUIT", QuitLimit, command);
+        _process = await GuardedProcess.StartAsync(directory, _account, "QUIT", QuitTimeout, command);
         await using var source = new NpgsqlSlimDataSourceBuilder(
-            Connections.Describe(Port, "postgres", Users.Admin)
+            Connections.GetConnectionString(Port, "postgres", Users.Admin)
         ).Build();
         await using var connection = await DatabaseReadiness.WaitAsync(
             source,
@@ -128,7 +130,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>All its processes are gone at once, as after a power cut of its host.</summary>
     public async Task KillAsync()
     {
-        var all = Everybody();
+        var all = GetAllPids();
         await EndAsync(() =>
         {
             foreach (var one in all)
@@ -145,7 +147,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// </summary>
     public void Freeze(bool frozen)
     {
-        foreach (var pid in Everybody())
+        foreach (var pid in GetAllPids())
             Signals.Send(pid, frozen ? Signals.Stop : Signals.Cont);
     }
 
@@ -179,14 +181,14 @@ public sealed class PostgresServer : IAsyncDisposable
         if (_process is not null)
             await _process.DisposeAsync();
         _log?.Dispose();
-        await _keeper.DisposeAsync();
+        await _dataOwner.DisposeAsync();
     }
 
     private async Task CreateAsync()
     {
-        await UntilMadeAsync(_keeper);
+        await WaitForDataAsync(_dataOwner);
         await WriteHbaAsync(_options.Hba);
-        await StartAgainAsync();
+        await RestartAsync();
         if (_options.StandbyOf is not null)
             return;
 
@@ -204,22 +206,22 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Starts the keeper of a data directory, which a command makes.</summary>
-    private static Task<GuardedProcess> KeepAsync(IEnumerable<string> maker) =>
+    private static Task<GuardedProcess> StartDataOwnerAsync(IEnumerable<string> createCommand) =>
         GuardedProcess.StartAsync(
             GuardedProcess.CreateDirectory("dcp-test-pg-"),
             UnixAccount.ForDatabase(),
             "TERM",
-            QuitLimit * 2,
-            ["sh", "-c", Keeper, "dcp-test-pg", .. maker]
+            QuitTimeout * 2,
+            ["sh", "-c", DataOwnerScript, "dcp-test-pg", .. createCommand]
         );
 
-    private static async Task UntilMadeAsync(GuardedProcess keeper)
+    private static async Task WaitForDataAsync(GuardedProcess dataOwner)
     {
-        while (!File.Exists(Path.Combine(keeper.Directory, "made")))
+        while (!File.Exists(Path.Combine(dataOwner.Directory, "made")))
         {
-            if (keeper.HasExited)
+            if (dataOwner.HasExited)
                 Assert.Fail(
-                    $"no data was made:\n{await keeper.WaitForExitAsync(TestContext.Current.CancellationToken)}"
+                    $"no data was made:\n{await dataOwner.WaitForExitAsync(TestContext.Current.CancellationToken)}"
                 );
             await Task.Delay(20, TestContext.Current.CancellationToken);
         }
@@ -227,13 +229,13 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private static async Task<string[]> CopyTemplateAsync(string programs)
     {
-        var template = await s_templates.GetOrAdd(programs, _ => new(() => MakeTemplateAsync(programs))).Value;
+        var template = await s_templates.GetOrAdd(programs, _ => new(() => CreateTemplateAsync(programs))).Value;
         return ["cp", "-r", Path.Combine(template.Directory, "data"), "data"];
     }
 
-    private static async Task<GuardedProcess> MakeTemplateAsync(string programs)
+    private static async Task<GuardedProcess> CreateTemplateAsync(string programs)
     {
-        var keeper = await KeepAsync([
+        var dataOwner = await StartDataOwnerAsync([
             Path.Combine(programs, "initdb"),
             "-D",
             "data",
@@ -246,11 +248,11 @@ public sealed class PostgresServer : IAsyncDisposable
             "--no-locale",
             "--no-sync",
         ]);
-        await UntilMadeAsync(keeper);
-        return keeper;
+        await WaitForDataAsync(dataOwner);
+        return dataOwner;
     }
 
-    private static string[] Follow(string programs, int primary) =>
+    private static string[] GetBaseBackupCommand(string programs, int primary) =>
         [
             Path.Combine(programs, "pg_basebackup"),
             "-D",
@@ -276,7 +278,7 @@ public sealed class PostgresServer : IAsyncDisposable
             TestContext.Current.CancellationToken
         );
 
-    private Dictionary<string, string> Settings()
+    private Dictionary<string, string> BuildSettings()
     {
         Dictionary<string, string> settings = new()
         {
@@ -303,16 +305,16 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         var process = _process ?? throw new InvalidOperationException("PostgreSQL is not running.");
         end();
-        using CancellationTokenSource limit = new(StopLimit);
+        using CancellationTokenSource limit = new(StopTimeout);
         await process.WaitForExitAsync(limit.Token);
         await process.DisposeAsync();
         _process = null;
     }
 
     /// <summary>All its processes; the postmaster, the first of them, is held still so that none joins them.</summary>
-    private int[] Everybody()
+    private int[] GetAllPids()
     {
         Signals.Send(Pid, Signals.Stop);
-        return [Pid, .. Processes.ChildrenOf(Pid)];
+        return [Pid, .. Processes.GetChildren(Pid)];
     }
 }

@@ -21,12 +21,12 @@ public sealed class PostgresServerTests
                 Assert.Equal(PostgresErrorCodes.AdminShutdown, error.SqlState);
             }
 
-            await server.StartAgainAsync();
+            await server.RestartAsync();
             await server.KillAsync();
-            await server.StartAgainAsync();
+            await server.RestartAsync();
 
-            await using var again = await server.ConnectAsync("app", Users.Scram);
-            Assert.Equal("42", await again.ScalarAsync("select n from kept"));
+            await using var reconnected = await server.ConnectAsync("app", Users.Scram);
+            Assert.Equal("42", await reconnected.ScalarAsync("select n from kept"));
             Assert.Contains("was not properly shut down", server.Log, StringComparison.Ordinal);
         }
 
@@ -34,7 +34,7 @@ public sealed class PostgresServerTests
     }
 
     [Fact]
-    public async Task New_rules_of_who_may_log_in_hold_for_the_next_login()
+    public async Task New_HBA_rules_apply_to_the_next_login()
     {
         await using var server = await PostgresServer.StartAsync(new PostgresOptions { MaxConnections = 20 });
 

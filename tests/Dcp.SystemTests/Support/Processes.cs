@@ -10,7 +10,7 @@ internal static class Processes
     /// moves to another thread when the one that started it ends, and may be in neither list when they are read one
     /// after the other.
     /// </summary>
-    public static int[] ChildrenOf(int pid) =>
+    public static int[] GetChildren(int pid) =>
         [
             .. Directory
                 .EnumerateDirectories("/proc")
@@ -28,7 +28,7 @@ internal static class Processes
         ];
 
     /// <summary>The command line; empty if the process has ended.</summary>
-    public static string CommandOf(int pid)
+    public static string GetCommandLine(int pid)
     {
         try
         {

@@ -9,33 +9,35 @@ public sealed class SlowRelay : IAsyncDisposable
     private readonly LoopbackServer _front;
     private readonly int _server;
     private int _accepted;
-    private long _answers;
+    private long _responseCount;
     private long _delay;
 
     /// <param name="server">Port of the server.</param>
     public SlowRelay(int server)
     {
         _server = server;
-        _front = new LoopbackServer((client, over) => RelayAsync(client, Interlocked.Increment(ref _accepted), over));
+        _front = new LoopbackServer(
+            (client, stopToken) => RelayAsync(client, Interlocked.Increment(ref _accepted), stopToken)
+        );
     }
 
     public int Port => _front.Port;
 
-    /// <summary>Delay of each answer from now on.</summary>
+    /// <summary>Delay of each response from now on.</summary>
     public TimeSpan Delay
     {
         get => new(Interlocked.Read(ref _delay));
         set => Interlocked.Exchange(ref _delay, value.Ticks);
     }
 
-    /// <summary>Connections, counted from 1, that get no answer at all.</summary>
-    public ISet<int> Silent { get; init; } = new HashSet<int>();
+    /// <summary>Connections, counted from 1, that get no response at all.</summary>
+    public ISet<int> SilentConnections { get; init; } = new HashSet<int>();
 
     /// <summary>Connections so far.</summary>
     public int Accepted => Volatile.Read(ref _accepted);
 
     /// <summary>Portions of bytes that the server has answered with so far.</summary>
-    public long Answers => Interlocked.Read(ref _answers);
+    public long ResponseCount => Interlocked.Read(ref _responseCount);
 
     public ValueTask DisposeAsync() => _front.DisposeAsync();
 
@@ -43,33 +45,36 @@ public sealed class SlowRelay : IAsyncDisposable
     {
         using Socket server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         client.NoDelay = server.NoDelay = true;
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        await server.ConnectAsync(IPAddress.Loopback, _server, over.Token);
+        using var stopToken = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        await server.ConnectAsync(IPAddress.Loopback, _server, stopToken.Token);
 
         // Whichever side ends first ends both: a check that gave up must not be held any longer.
-        await Task.WhenAny(PumpAsync(client, server, null, over.Token), PumpAsync(server, client, number, over.Token));
-        await over.CancelAsync();
+        await Task.WhenAny(
+            PumpAsync(client, server, null, stopToken.Token),
+            PumpAsync(server, client, number, stopToken.Token)
+        );
+        await stopToken.CancelAsync();
     }
 
-    /// <param name="number">Of the connection whose answers these are; null: they are questions.</param>
-    private async Task PumpAsync(Socket from, Socket to, int? number, CancellationToken over)
+    /// <param name="number">Of the connection whose responses these are; null: they are requests.</param>
+    private async Task PumpAsync(Socket from, Socket to, int? number, CancellationToken stopToken)
     {
         var buffer = new byte[64 * 1024];
         try
         {
-            while (await from.ReceiveAsync(buffer, over) is > 0 and int length)
+            while (await from.ReceiveAsync(buffer, stopToken) is > 0 and int length)
             {
-                if (number is { } own)
+                if (number is { } connectionNumber)
                 {
-                    if (Silent.Contains(own))
-                        await Task.Delay(Timeout.Infinite, over);
+                    if (SilentConnections.Contains(connectionNumber))
+                        await Task.Delay(Timeout.Infinite, stopToken);
                     if (Delay > TimeSpan.Zero)
-                        await Task.Delay(Delay, over);
-                    Interlocked.Increment(ref _answers);
+                        await Task.Delay(Delay, stopToken);
+                    Interlocked.Increment(ref _responseCount);
                 }
 
                 for (var sent = 0; sent < length; )
-                    sent += await to.SendAsync(buffer.AsMemory(sent, length - sent), over);
+                    sent += await to.SendAsync(buffer.AsMemory(sent, length - sent), stopToken);
             }
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)

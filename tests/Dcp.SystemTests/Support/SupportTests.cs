@@ -18,7 +18,7 @@ public sealed class SupportTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_wrong_password_is_refused_by_the_methods_that_ask()
+    public async Task A_wrong_password_is_rejected_by_the_methods_that_ask()
     {
         foreach (var user in (string[])[Users.Plain, Users.Md5, Users.Scram])
         {
@@ -46,7 +46,7 @@ public sealed class SupportTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_pooler_that_refuses_its_file_gives_its_reason()
+    public async Task A_pooler_that_rejects_its_file_gives_its_reason()
     {
         var config = PoolerConfig.For(postgres.Server, ("pool_mode", "swimming"));
 

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Support;
 /// <summary>Runs a program to its end, with a time limit, and captures its output.</summary>
 public static partial class Tool
 {
-    public static readonly TimeSpan DefaultLimit = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(2);
 
     /// <param name="limit">Time after which the program and its children are killed and the test fails; two minutes by
     /// default.</param>
@@ -37,7 +37,7 @@ public static partial class Tool
         await WriteAsync(process, input);
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        stop.CancelAfter(limit ?? DefaultLimit);
+        stop.CancelAfter(limit ?? DefaultTimeout);
         try
         {
             await process.WaitForExitAsync(stop.Token);
@@ -46,7 +46,7 @@ public static partial class Tool
         {
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync(CancellationToken.None);
-            Assert.Fail($"{command} did not end within its {limit ?? DefaultLimit}.\n{await error}\n{await output}");
+            Assert.Fail($"{command} did not end within its {limit ?? DefaultTimeout}.\n{await error}\n{await output}");
         }
 
         return new ToolResult(command, process.ExitCode, await output, await error);
@@ -97,7 +97,7 @@ public static partial class Tool
     /// <summary>Transactions that a <c>pgbench</c> run did, from its report.</summary>
     public static long PgbenchTransactions(ToolResult result)
     {
-        var match = Transactions().Match(result.Output);
+        var match = TransactionsRegex().Match(result.Output);
         Assert.True(match.Success, $"No count of transactions in:\n{result.Output}\n{result.Error}");
         return long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture);
     }
@@ -116,5 +116,5 @@ public static partial class Tool
     }
 
     [GeneratedRegex(@"number of transactions actually processed: (\d+)")]
-    private static partial Regex Transactions();
+    private static partial Regex TransactionsRegex();
 }

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Takeover;
 /// <summary><c>dcp -R</c> with a real PgBouncer running: dcp continues with its clients.</summary>
 public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly OpenDirectory _shared = new();
+    private readonly SharedTempDirectory _shared = new();
     private readonly CertificateFiles _files = new();
 
     public void Dispose()
@@ -18,65 +18,65 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     [Theory]
     [InlineData("io_uring")]
     [InlineData("sockets")]
-    public async Task Every_client_of_a_PgBouncer_in_transaction_pooling_goes_on_with_dcp(string transport)
+    public async Task Every_client_of_a_PgBouncer_in_transaction_pooling_continues_with_dcp(string transport)
     {
         var database = await postgres.CreateDatabaseAsync();
         var pidFile = _shared["pooler.pid"];
-        var config = Shared(("default_pool_size", 2), ("pidfile", pidFile));
+        var config = CreateSharedConfig(("default_pool_size", 2), ("pidfile", pidFile));
         await using var old = await PgBouncerProcess.StartAsync(config);
-        await using var resting = await old.ConnectAsync(database);
+        await using var idle = await old.ConnectAsync(database);
         await using NpgsqlConnection local = new(
-            $"{Connections.Describe(old.Port, database, Users.Trust)};Host={_shared.Path}"
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_shared.Path}"
         );
         await local.OpenAsync(TestContext.Current.CancellationToken);
-        await resting.ExecuteAsync("set timezone to 'Asia/Tokyo'");
+        await idle.ExecuteAsync("set timezone to 'Asia/Tokyo'");
         Assert.Equal("1", await local.ScalarAsync("select 1"));
-        await using var within = await old.ConnectAsync(database);
-        await within.ExecuteAsync("begin");
-        var server = await within.ScalarAsync("select pg_backend_pid()");
+        await using var inTransaction = await old.ConnectAsync(database);
+        await inTransaction.ExecuteAsync("begin");
+        var server = await inTransaction.ScalarAsync("select pg_backend_pid()");
         await using var busy = await old.ConnectAsync(database);
         await using var direct = await postgres.ConnectAsync(database);
         await direct.ExecuteAsync("select pg_advisory_lock(1)");
-        var answer = busy.ScalarAsync("select 'late' from pg_advisory_xact_lock(1)");
-        await direct.UntilWaitingForLockAsync(database);
+        var response = busy.ScalarAsync("select 'late' from pg_advisory_xact_lock(1)");
+        await direct.WaitUntilWaitingForLockAsync(database);
 
         config.Settings["transport"] = transport;
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         await old.WaitForExitAsync();
-        Assert.Equal(server, await within.ScalarAsync("select pg_backend_pid()"));
-        await within.ExecuteAsync("commit");
+        Assert.Equal(server, await inTransaction.ScalarAsync("select pg_backend_pid()"));
+        await inTransaction.ExecuteAsync("commit");
         await direct.ExecuteAsync("select pg_advisory_unlock(1)");
-        Assert.Equal("late", await answer);
+        Assert.Equal("late", await response);
         await successor.WaitForLogAsync(
             "takeover from PgBouncer is complete: 4 clients, 2 of which stay pinned to their server connection"
         );
 
         // Two servers are kept by clients, and the pool has room for two more all the same.
-        await resting.ExecuteAsync("begin");
+        await idle.ExecuteAsync("begin");
         await local.ExecuteAsync("begin");
-        Assert.Equal("Asia/Tokyo", await resting.ScalarAsync("show timezone"));
+        Assert.Equal("Asia/Tokyo", await idle.ScalarAsync("show timezone"));
         Assert.NotEqual("Asia/Tokyo", await local.ScalarAsync("show timezone"));
-        await resting.ExecuteAsync("commit");
+        await idle.ExecuteAsync("commit");
         await local.ExecuteAsync("commit");
         Assert.Equal("2", await busy.ScalarAsync("select 2"));
 
         await using var another = await successor.ConnectAsync(database);
         Assert.Equal("3", await another.ScalarAsync("select 3"));
         await using NpgsqlConnection anotherLocal = new(
-            $"{Connections.Describe(old.Port, database, Users.Trust)};Host={_shared.Path}"
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_shared.Path}"
         );
         await anotherLocal.OpenAsync(TestContext.Current.CancellationToken);
         Assert.Equal("4", await anotherLocal.ScalarAsync("select 4"));
         Assert.Equal($"{successor.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
 
-        foreach (var client in (NpgsqlConnection[])[resting, within])
+        foreach (var client in (NpgsqlConnection[])[idle, inTransaction])
         {
             await using NpgsqlCommand sleep = new("select pg_sleep(60)", client);
             await sleep.CancelSleepAsync(direct);
             Assert.Equal("5", await client.ScalarAsync("select 5"));
         }
 
-        await within.DisposeAsync();
+        await inTransaction.DisposeAsync();
         await busy.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
         Assert.False(File.Exists(_shared[$".s.PGSQL.{old.Port}"]));
@@ -87,7 +87,7 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     public async Task In_session_pooling_every_client_keeps_its_server()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared(("pool_mode", "session"));
+        var config = CreateSharedConfig(("pool_mode", "session"));
         await using var old = await PgBouncerProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         await client.ExecuteAsync("create temp table mine as select 42 as answer");
@@ -108,21 +108,23 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     {
         var database = await postgres.CreateDatabaseAsync();
         var (certificate, key) = _files.Issue("localhost");
-        var config = Shared(
+        var config = CreateSharedConfig(
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
             ("client_tls_key_file", key)
         );
         await using var old = await PgBouncerProcess.StartAsync(config);
         await using NpgsqlConnection encrypted = new(
-            $"{Connections.Describe(old.Port, database, Users.Trust)};SSL Mode=Require"
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};SSL Mode=Require"
         );
         await encrypted.OpenAsync(TestContext.Current.CancellationToken);
 
-        await using (var refused = await DcpProcess.StartByAsync(config, command => [.. command, "-R"], old.Port))
+        await using (
+            var rejected = await DcpProcess.StartWithCommandAsync(config, command => [.. command, "-R"], old.Port)
+        )
         {
-            Assert.NotEqual(0, await refused.WaitForExitAsync());
-            Assert.Contains("1 client and 0 servers in use have TLS", refused.Log, StringComparison.Ordinal);
+            Assert.NotEqual(0, await rejected.WaitForExitAsync());
+            Assert.Contains("1 client and 0 servers in use have TLS", rejected.Log, StringComparison.Ordinal);
         }
 
         Assert.False(old.HasExited);
@@ -134,13 +136,16 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     {
         var database = await postgres.CreateDatabaseAsync();
         var pidFile = _shared["pooler.pid"];
-        var config = Shared(("pidfile", pidFile));
+        var config = CreateSharedConfig(("pidfile", pidFile));
         await using var old = await PgBouncerProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
 
-        config.More = $"[frontend in]\nbind = 127.0.0.1:{postgres.Port}\nserver here = 127.0.0.1:{postgres.Port}\n";
-        await using (var failing = await DcpProcess.StartByAsync(config, command => [.. command, "-R"], old.Port))
+        config.ExtraSections =
+            $"[frontend in]\nbind = 127.0.0.1:{postgres.Port}\nserver here = 127.0.0.1:{postgres.Port}\n";
+        await using (
+            var failing = await DcpProcess.StartWithCommandAsync(config, command => [.. command, "-R"], old.Port)
+        )
         {
             Assert.NotEqual(0, await failing.WaitForExitAsync());
             Assert.Contains("cannot listen on", failing.Log, StringComparison.Ordinal);
@@ -152,6 +157,6 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         Assert.Equal("3", await another.ScalarAsync("select 3"));
     }
 
-    private PoolerConfig Shared(params (string, object)[] more) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), ("suspend_timeout", 60), .. more]);
+    private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), ("suspend_timeout", 60), .. extra]);
 }

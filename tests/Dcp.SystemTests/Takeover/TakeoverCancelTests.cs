@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.Takeover;
 /// <summary>Cancel requests while clients are with one process or the other, or are being transferred.</summary>
 public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly OpenDirectory _shared = new();
+    private readonly SharedTempDirectory _shared = new();
 
     public void Dispose() => _shared.Dispose();
 
@@ -17,14 +17,14 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
     public async Task A_query_can_be_cancelled_whichever_process_has_it()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared();
+        var config = CreateSharedConfig();
         await using var old = await DcpProcess.StartAsync(config);
-        await using var stays = await old.ConnectAsync(database);
-        await using var goes = await old.ConnectAsync(database);
-        await using NpgsqlCommand before = new("select pg_sleep(60)", stays);
+        await using var staying = await old.ConnectAsync(database);
+        await using var transferred = await old.ConnectAsync(database);
+        await using NpgsqlCommand before = new("select pg_sleep(60)", staying);
         var sleeping = before.ExecuteNonQueryAsync(CancellationToken.None);
         await using var direct = await postgres.ConnectAsync();
-        await direct.UntilSleepingAsync(database);
+        await direct.WaitUntilSleepingAsync(database);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         before.Cancel();
@@ -35,7 +35,7 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         );
         Assert.Equal(0, await old.WaitForExitAsync());
 
-        foreach (var client in (NpgsqlConnection[])[stays, goes])
+        foreach (var client in (NpgsqlConnection[])[staying, transferred])
         {
             await using NpgsqlCommand after = new("select pg_sleep(60)", client);
             await after.CancelSleepAsync(direct);
@@ -51,12 +51,12 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
     public async Task Connections_accepted_before_the_takeover_can_log_in_and_cancel_after_it(string transport)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared(("transport", transport));
+        var config = CreateSharedConfig(("transport", transport));
         await using var old = await DcpProcess.StartAsync(config);
         EndPoint socket = new UnixDomainSocketEndPoint(_shared[$".s.PGSQL.{old.Port}"]);
-        using var resting = await KeyedClient.LogInAsync(socket, database);
-        using var late = await KeyedClient.ConnectAsync(socket);
-        using var canceller = await KeyedClient.ConnectAsync(socket);
+        using var idle = await CancelKeyClient.LogInAsync(socket, database);
+        using var late = await CancelKeyClient.ConnectAsync(socket);
+        using var canceller = await CancelKeyClient.ConnectAsync(socket);
 
         // A client that is logging in stays, and therefore the process does as well.
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
@@ -66,52 +66,52 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         Assert.Equal("", late.SqlState);
 
         // The request comes to the old process, and the client is with the new one.
-        await resting.SayAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(60)"));
+        await idle.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(60)"));
         await using var direct = await postgres.ConnectAsync();
-        await direct.UntilSleepingAsync(database);
-        await resting.CancelByAsync(canceller);
-        await resting.HearAsync();
-        Assert.Equal(PostgresErrorCodes.QueryCanceled, resting.SqlState);
+        await direct.WaitUntilSleepingAsync(database);
+        await idle.CancelViaAsync(canceller);
+        await idle.ReadUntilReadyAsync();
+        Assert.Equal(PostgresErrorCodes.QueryCanceled, idle.SqlState);
 
         Assert.Equal(0, await old.WaitForExitAsync());
-        await late.SayAsync(output => FrontendMessages.WriteQuery(output, "select 1"));
-        await late.HearAsync();
+        await late.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select 1"));
+        await late.ReadUntilReadyAsync();
         Assert.Equal("", late.SqlState);
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 
     [Fact]
-    public async Task A_long_cancel_key_goes_over_with_its_client()
+    public async Task A_long_cancel_key_is_transferred_with_its_client()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared();
+        var config = CreateSharedConfig();
         await using var old = await DcpProcess.StartAsync(config);
         IPEndPoint endPoint = new(IPAddress.Loopback, old.Port);
-        using var stays = await KeyedClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
-        using var goes = await KeyedClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
-        Assert.Equal(36, goes.KeyLength);
-        await SleepAsync(stays);
+        using var staying = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
+        using var transferred = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
+        Assert.Equal(36, transferred.KeyLength);
+        await SleepAsync(staying);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await stays.CancelAsync(endPoint);
-        await stays.HearAsync();
-        Assert.Equal("57014", stays.SqlState);
+        await staying.CancelAsync(endPoint);
+        await staying.ReadUntilReadyAsync();
+        Assert.Equal("57014", staying.SqlState);
         Assert.Equal(0, await old.WaitForExitAsync());
 
-        await SleepAsync(goes);
-        await goes.CancelAsync(endPoint);
-        await goes.HearAsync();
-        Assert.Equal("57014", goes.SqlState);
+        await SleepAsync(transferred);
+        await transferred.CancelAsync(endPoint);
+        await transferred.ReadUntilReadyAsync();
+        Assert.Equal("57014", transferred.SqlState);
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
 
-        async Task SleepAsync(KeyedClient client)
+        async Task SleepAsync(CancelKeyClient client)
         {
-            await client.SayAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
+            await client.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
             await using var direct = await postgres.ConnectAsync();
-            await direct.UntilSleepingAsync(database);
+            await direct.WaitUntilSleepingAsync(database);
         }
     }
 
-    private PoolerConfig Shared(params (string, object)[] more) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), .. more]);
+    private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), .. extra]);
 }

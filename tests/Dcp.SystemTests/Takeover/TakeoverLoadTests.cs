@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Takeover;
 public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
 {
     private const int Restarts = 10;
-    private readonly OpenDirectory _shared = new();
+    private readonly SharedTempDirectory _shared = new();
     private readonly CancellationTokenSource _stop = new();
 
     public void Dispose()
@@ -20,7 +20,7 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
     [InlineData("transaction", "io_uring")]
     [InlineData("transaction", "sockets")]
     [InlineData("session", "io_uring")]
-    public async Task Ten_restarts_under_load_cost_nobody_a_connection_or_an_answer(string mode, string transport)
+    public async Task Ten_restarts_under_load_lose_no_connection_and_no_response(string mode, string transport)
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = PoolerConfig.For(
@@ -41,18 +41,18 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
                 )
             ).EnsureSuccess();
             List<NpgsqlConnection> working = [],
-                resting = [];
+                idle = [];
             for (var i = 0; i < 8; i++)
                 working.Add(await pooler.ConnectAsync(database));
             for (var i = 0; i < 4; i++)
-                resting.Add(await pooler.ConnectAsync(database));
-            foreach (var client in resting)
-                await client.ExecuteAsync($"set application_name to 'rests {resting.IndexOf(client)}'");
+                idle.Add(await pooler.ConnectAsync(database));
+            foreach (var client in idle)
+                await client.ExecuteAsync($"set application_name to 'rests {idle.IndexOf(client)}'");
             var port = pooler.Port;
             Task<int>[] work =
             [
                 .. working.Select((client, i) => Task.Run(() => WorkAsync(client, i))),
-                Task.Run(() => ComeAndGoAsync(port, database)),
+                Task.Run(() => ChurnConnectionsAsync(port, database)),
             ];
 
             for (var restart = 0; restart < Restarts; restart++)
@@ -68,10 +68,10 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
             await _stop.CancelAsync();
             var done = await Task.WhenAll(work);
             Assert.All(done, count => Assert.True(count > 0));
-            Assert.Equal($"{done[..^1].Sum()}", await resting[0].ScalarAsync("select count(*) from t"));
-            for (var i = 0; i < resting.Count; i++)
-                Assert.Equal($"rests {i}", await resting[i].ScalarAsync("show application_name"));
-            foreach (var client in working.Concat(resting))
+            Assert.Equal($"{done[..^1].Sum()}", await idle[0].ScalarAsync("select count(*) from t"));
+            for (var i = 0; i < idle.Count; i++)
+                Assert.Equal($"rests {i}", await idle[i].ScalarAsync("show application_name"));
+            foreach (var client in working.Concat(idle))
                 await client.DisposeAsync();
             Assert.DoesNotContain("internal error", pooler.Log, StringComparison.Ordinal);
         }
@@ -106,7 +106,7 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
         return count;
     }
 
-    private async Task<int> ComeAndGoAsync(int port, string database)
+    private async Task<int> ChurnConnectionsAsync(int port, string database)
     {
         var count = 0;
         while (!_stop.IsCancellationRequested)

@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Takeover;
 /// </summary>
 public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly OpenDirectory _shared = new();
+    private readonly SharedTempDirectory _shared = new();
     private readonly CertificateFiles _files = new();
 
     public void Dispose()
@@ -20,21 +20,21 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Encrypted_clients_go_over_with_what_they_have_agreed_on()
+    public async Task Encrypted_clients_are_transferred_with_their_TLS_state()
     {
         var database = await postgres.CreateDatabaseAsync();
         var (certificate, key) = _files.Issue("localhost");
-        var config = Shared(
+        var config = CreateSharedConfig(
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
             ("client_tls_key_file", key),
             ("pool_mode", "session")
         );
         await using var old = await DcpProcess.StartAsync(config);
-        var described = $"{Connections.Describe(old.Port, database, Users.Trust)};SSL Mode=Require";
-        await using NpgsqlConnection idle = new(described);
+        var connectionString = $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};SSL Mode=Require";
+        await using NpgsqlConnection idle = new(connectionString);
         await idle.OpenAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlConnection busy = new(described);
+        await using NpgsqlConnection busy = new(connectionString);
         await busy.OpenAsync(TestContext.Current.CancellationToken);
         await busy.ExecuteAsync("create temp table mine as select 1 as one");
         var server = await busy.ScalarAsync("select pg_backend_pid()");
@@ -56,11 +56,12 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task Clients_behind_a_load_balancer_keep_their_own_address()
     {
-        var config = Shared(("accept_proxy_from", "127.0.0.1"), ("application_name_add_host", 1));
+        var config = CreateSharedConfig(("accept_proxy_from", "127.0.0.1"), ("application_name_add_host", 1));
         await using var old = await DcpProcess.StartAsync(config);
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         var front = PoolerConfig.For(postgres.Server);
-        front.More = $"[frontend in]\nbind = 127.0.0.1:{port}\nserver dcp = 127.0.0.1:{old.Port} send_proxy_v2\n";
+        front.ExtraSections =
+            $"[frontend in]\nbind = 127.0.0.1:{port}\nserver dcp = 127.0.0.1:{old.Port} send_proxy_v2\n";
         await using var balancer = await DcpProcess.StartAsync(front);
         await using var client = await Connections.OpenAsync(port, "app", Users.Trust);
         var name = (await client.ScalarAsync("show application_name"))!;
@@ -82,15 +83,15 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var (certificate, key) = _files.Issue("localhost");
-        var config = Shared(
+        var config = CreateSharedConfig(
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
             ("client_tls_key_file", key),
             ("client_tls_protocols", "tlsv1.2")
         );
         await using var old = await DcpProcess.StartAsync(config);
-        var described = $"{Connections.Describe(old.Port, database, Users.Trust)};SSL Mode=Require";
-        NpgsqlConnection encrypted = new(described);
+        var connectionString = $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};SSL Mode=Require";
+        NpgsqlConnection encrypted = new(connectionString);
         await encrypted.OpenAsync(TestContext.Current.CancellationToken);
         await using var plain = await old.ConnectAsync(database);
 
@@ -99,7 +100,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         Assert.Equal("1", await encrypted.ScalarAsync("select 1"));
         Assert.Equal("2", await plain.ScalarAsync("select 2"));
         Assert.False(old.HasExited);
-        await using (NpgsqlConnection another = new(described))
+        await using (NpgsqlConnection another = new(connectionString))
         {
             await another.OpenAsync(TestContext.Current.CancellationToken);
             Assert.Equal("3", await another.ScalarAsync("select 3"));
@@ -115,9 +116,9 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task Replication_stays_with_the_old_process_until_it_ends()
     {
-        var config = Shared();
+        var config = CreateSharedConfig();
         await using var old = await DcpProcess.StartAsync(config);
-        LogicalReplicationConnection replication = new(Connections.Describe(old.Port, "app", Users.Admin));
+        LogicalReplicationConnection replication = new(Connections.GetConnectionString(old.Port, "app", Users.Admin));
         await replication.Open(TestContext.Current.CancellationToken);
         var system = (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId;
 
@@ -133,12 +134,12 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task A_listening_client_stays_with_the_old_process_and_misses_no_notification()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared();
+        var config = CreateSharedConfig();
         await using var old = await DcpProcess.StartAsync(config);
         var listener = await old.ConnectAsync(database);
         await using var other = await old.ConnectAsync(database);
-        List<string> told = [];
-        listener.Notification += (_, note) => told.Add(note.Payload);
+        List<string> notifications = [];
+        listener.Notification += (_, note) => notifications.Add(note.Payload);
         await listener.ExecuteAsync("listen a");
         await listener.ExecuteAsync("select 1");
 
@@ -147,9 +148,9 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         await using var late = await successor.ConnectAsync(database);
         for (var i = 0; i < 20; i++)
             await (i % 2 == 0 ? other : late).ExecuteAsync($"select pg_notify('a', '{i}')");
-        for (var i = 0; i < 60 && told.Count < 20; i++)
+        for (var i = 0; i < 60 && notifications.Count < 20; i++)
             await listener.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
-        Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}"), told);
+        Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}"), notifications);
 
         // Who listens to nothing any more goes over as well.
         Assert.False(old.HasExited);
@@ -162,22 +163,23 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Clients_of_the_unix_socket_go_over_and_so_do_the_socket_and_its_file()
+    public async Task The_unix_socket_is_transferred_with_its_file_and_its_clients()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared();
+        var config = CreateSharedConfig();
         await using var old = await DcpProcess.StartAsync(config);
 
         // The Unix socket comes after TCP, for which the start waits.
         await old.WaitForLogAsync("process up");
-        var described = $"{Connections.Describe(old.Port, database, Users.Trust)};Host={_shared.Path}";
-        await using NpgsqlConnection client = new(described);
+        var connectionString =
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_shared.Path}";
+        await using NpgsqlConnection client = new(connectionString);
         await client.OpenAsync(TestContext.Current.CancellationToken);
 
         await using var successor = await DcpProcess.TakeOverAsync(config, old);
         Assert.Equal(0, await old.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
-        await using NpgsqlConnection another = new(described);
+        await using NpgsqlConnection another = new(connectionString);
         await another.OpenAsync(TestContext.Current.CancellationToken);
         Assert.Equal("2", await another.ScalarAsync("select 2"));
         Assert.Contains("|unix|", (await successor.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
@@ -189,10 +191,10 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_transaction_that_has_begun_ends_where_it_began_and_then_its_client_goes()
+    public async Task An_open_transaction_ends_in_the_old_process_before_its_client_is_transferred()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared();
+        var config = CreateSharedConfig();
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         await client.ExecuteAsync("begin");
@@ -208,12 +210,12 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task The_web_page_goes_over_and_clients_of_a_frontend_stay()
+    public async Task The_web_page_is_transferred_and_clients_of_a_frontend_stay()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (web, front) = (Ports.Free(), Ports.Free());
-        var config = Shared();
-        config.More = $"""
+        var (web, front) = (Ports.Reserve(), Ports.Reserve());
+        var config = CreateSharedConfig();
+        config.ExtraSections = $"""
             [frontend in]
             bind = 127.0.0.1:{front}
             server here = 127.0.0.1:{postgres.Port}
@@ -245,15 +247,16 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task A_successor_that_cannot_start_changes_nothing(string transport)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (web, taken) = (Ports.Free(), postgres.Port);
-        var config = Shared(("transport", transport));
-        config.More = $"[web]\nlisten = 127.0.0.1:{web}\n";
+        var (web, taken) = (Ports.Reserve(), postgres.Port);
+        var config = CreateSharedConfig(("transport", transport));
+        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}\n";
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
-        var bad = Shared(("transport", transport));
-        bad.More = $"[frontend in]\nbind = 127.0.0.1:{taken}\nserver here = 127.0.0.1:{postgres.Port}\n{config.More}";
+        var bad = CreateSharedConfig(("transport", transport));
+        bad.ExtraSections =
+            $"[frontend in]\nbind = 127.0.0.1:{taken}\nserver here = 127.0.0.1:{postgres.Port}\n{config.ExtraSections}";
 
-        await using (var failing = await DcpProcess.StartByAsync(bad, command => [.. command, "-R"], old.Port))
+        await using (var failing = await DcpProcess.StartWithCommandAsync(bad, command => [.. command, "-R"], old.Port))
         {
             Assert.NotEqual(0, await failing.WaitForExitAsync());
             Assert.Contains("cannot listen on", failing.Log, StringComparison.Ordinal);
@@ -273,20 +276,20 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task With_nobody_to_take_over_the_process_starts_as_usual()
+    public async Task Without_an_old_process_a_takeover_starts_as_usual()
     {
-        var config = Shared();
-        await using var pooler = await DcpProcess.StartByAsync(config, command => [.. command, "-R"]);
+        var config = CreateSharedConfig();
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => [.. command, "-R"]);
         await pooler.WaitForLogAsync("no running process to take over from, starting normally");
         await using var client = await pooler.ConnectAsync();
         Assert.Equal("1", await client.ScalarAsync("select 1"));
     }
 
     [Fact]
-    public async Task The_pidfile_is_the_successors_to_the_end()
+    public async Task The_successor_owns_the_pidfile_until_it_exits()
     {
         var file = _shared["pooler.pid"];
-        var config = Shared(("pidfile", file));
+        var config = CreateSharedConfig(("pidfile", file));
         await using var old = await DcpProcess.StartAsync(config);
         Assert.Equal($"{old.Pid}\n", await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
 
@@ -301,7 +304,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task State_that_follows_its_client_follows_it_to_the_next_process()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared(("transaction_state", "follow"), ("default_pool_size", 1));
+        var config = CreateSharedConfig(("transaction_state", "follow"), ("default_pool_size", 1));
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         await using var other = await old.ConnectAsync(database);
@@ -327,10 +330,10 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task A_reset_goes_back_to_the_startup_packet_in_the_next_process_as_well(string mode)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared(("pool_mode", mode), ("ignore_startup_parameters", ""));
+        var config = CreateSharedConfig(("pool_mode", mode), ("ignore_startup_parameters", ""));
         await using var old = await DcpProcess.StartAsync(config);
         await using NpgsqlConnection client = new(
-            $"{Connections.Describe(old.Port, database, Users.Trust)};Options='-c datestyle=German -c work_mem=5MB'"
+            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Options='-c datestyle=German -c work_mem=5MB'"
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
         await client.ExecuteAsync("set datestyle to 'ISO, MDY'");
@@ -353,7 +356,7 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task A_client_keeps_its_session_on_a_host_that_the_next_process_does_not_know()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared(("pool_mode", "session"));
+        var config = CreateSharedConfig(("pool_mode", "session"));
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         await client.ExecuteAsync("create temp table mine as select 1 as one");
@@ -368,10 +371,10 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Session_state_that_is_refused_is_also_refused_by_the_next_process()
+    public async Task Session_state_that_is_rejected_is_also_rejected_by_the_next_process()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = Shared(("transaction_state", "refuse"));
+        var config = CreateSharedConfig(("transaction_state", "refuse"));
         await using var old = await DcpProcess.StartAsync(config);
         await using var client = await old.ConnectAsync(database);
         await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync("listen news"));
@@ -404,6 +407,6 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         }
     }
 
-    private PoolerConfig Shared(params (string, object)[] more) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), .. more]);
+    private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _shared.Path), .. extra]);
 }

@@ -41,32 +41,34 @@ public sealed class PostgresVersions : IAsyncDisposable
     /// <summary>
     /// Those that the environment's <c>DCP_TEST_POSTGRES</c> names, else the oldest and the newest that are there.
     /// </summary>
-    public static TheoryData<int> Chosen
+    public static TheoryData<int> Selected
     {
         get
         {
             if (Environment.GetEnvironmentVariable("DCP_TEST_POSTGRES") is { } named)
-                return new(Numbers(named.Split(' ', StringSplitOptions.RemoveEmptyEntries)).DefaultIfEmpty(None));
-            List<int> there = Directory.Exists(Root)
-                ? [.. Numbers(Directory.GetDirectories(Root).Select(path => Path.GetFileName(path))).Order()]
+                return new(ParseVersions(named.Split(' ', StringSplitOptions.RemoveEmptyEntries)).DefaultIfEmpty(None));
+            List<int> installed = Directory.Exists(Root)
+                ? [.. ParseVersions(Directory.GetDirectories(Root).Select(path => Path.GetFileName(path))).Order()]
                 : [];
-            return there.Count == 0 ? new(None) : new(there.Where(one => one == there[0] || one == there[^1]));
+            return installed.Count == 0
+                ? new(None)
+                : new(installed.Where(one => one == installed[0] || one == installed[^1]));
         }
     }
 
     /// <summary>For tests that take long: only the newest of them, but all with <c>./test --slow</c>.</summary>
     public static TheoryData<int> ForLongTests =>
-        Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is null ? new(Chosen.Max(row => row.Data)) : Chosen;
+        Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is null ? new(Selected.Max(row => row.Data)) : Selected;
 
     /// <summary>The server of a version; skips the test that asks for one that could not be had.</summary>
     public Task<PostgresServer> GetAsync(int version)
     {
-        var programs = Programs(version);
+        var programs = GetProgramDirectory(version);
         return _servers.GetOrAdd(version, _ => new(() => StartAsync(version, programs))).Value;
     }
 
     /// <summary>The directory of a version's programs; skips the test as <see cref="GetAsync"/> does.</summary>
-    public static string Programs(int version)
+    public static string GetProgramDirectory(int version)
     {
         Assert.SkipWhen(version == None, "there is no PostgreSQL in artifacts/postgres: ./test puts it there");
         var programs = Path.Combine(Root, $"{version}", "bin");
@@ -95,7 +97,7 @@ public sealed class PostgresVersions : IAsyncDisposable
         return await PostgresServer.StartAsync(new PostgresOptions { Programs = programs, Settings = settings });
     }
 
-    private static IEnumerable<int> Numbers(IEnumerable<string?> names) =>
+    private static IEnumerable<int> ParseVersions(IEnumerable<string?> names) =>
         names
             .Select(name =>
                 int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var one) ? one : None

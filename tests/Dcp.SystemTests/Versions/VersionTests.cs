@@ -11,10 +11,10 @@ namespace Dcp.SystemTests.Versions;
 /// <summary>Differences between major versions of PostgreSQL, with a real server of each.</summary>
 public sealed class VersionTests(PostgresVersions versions)
 {
-    public static TheoryData<int> Chosen => PostgresVersions.Chosen;
+    public static TheoryData<int> Selected => PostgresVersions.Selected;
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task Clients_log_in_and_servers_too_by_every_method_with_and_without_TLS(int version)
     {
         var server = await versions.GetAsync(version);
@@ -42,7 +42,7 @@ public sealed class VersionTests(PostgresVersions versions)
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task Clients_see_the_parameters_that_the_database_reports_and_their_changes(int version)
     {
         const string Change =
@@ -55,16 +55,16 @@ public sealed class VersionTests(PostgresVersions versions)
         Assert.Equal(direct.Parameters, pooled.Parameters);
         Assert.Equal(version >= 18, pooled.Parameters.ContainsKey("search_path"));
 
-        Assert.Equal(await direct.AskAsync(Change), await pooled.AskAsync(Change));
+        Assert.Equal(await direct.QueryAsync(Change), await pooled.QueryAsync(Change));
         Assert.Equal(direct.Parameters, pooled.Parameters);
         using var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
-        Assert.Equal(["on"], await pooled.AskAsync("show default_transaction_read_only"));
-        Assert.Equal(["off"], await next.AskAsync("show default_transaction_read_only"));
-        Assert.Equal(["\"$user\", public"], await next.AskAsync("show search_path"));
+        Assert.Equal(["on"], await pooled.QueryAsync("show default_transaction_read_only"));
+        Assert.Equal(["off"], await next.QueryAsync("show default_transaction_read_only"));
+        Assert.Equal(["\"$user\", public"], await next.QueryAsync("show search_path"));
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task Settings_and_prepared_statements_follow_their_client_and_reach_no_other(int version)
     {
         var server = await versions.GetAsync(version);
@@ -77,25 +77,25 @@ public sealed class VersionTests(PostgresVersions versions)
         using var one = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         using var other = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
 
-        await one.AskAsync("set search_path = pg_catalog; set work_mem = '5MB'; prepare p as select 41 + 1");
-        await one.AskAsync($"select public.{name}()");
-        Assert.Equal(["4MB"], await other.AskAsync("show work_mem"));
-        Assert.Equal([""], await other.AskAsync("select coalesce(current_setting('shop.tenant', true), '')"));
-        Assert.StartsWith("error 26000", (await other.AskAsync("execute p"))[0], StringComparison.Ordinal);
-        Assert.Equal(["pg_catalog"], await one.AskAsync("show search_path"));
-        Assert.Equal(["5MB"], await one.AskAsync("show work_mem"));
-        Assert.Equal(["one"], await one.AskAsync("select current_setting('shop.tenant', true)"));
-        Assert.Equal(["42"], await one.AskAsync("execute p"));
+        await one.QueryAsync("set search_path = pg_catalog; set work_mem = '5MB'; prepare p as select 41 + 1");
+        await one.QueryAsync($"select public.{name}()");
+        Assert.Equal(["4MB"], await other.QueryAsync("show work_mem"));
+        Assert.Equal([""], await other.QueryAsync("select coalesce(current_setting('shop.tenant', true), '')"));
+        Assert.StartsWith("error 26000", (await other.QueryAsync("execute p"))[0], StringComparison.Ordinal);
+        Assert.Equal(["pg_catalog"], await one.QueryAsync("show search_path"));
+        Assert.Equal(["5MB"], await one.QueryAsync("show work_mem"));
+        Assert.Equal(["one"], await one.QueryAsync("select current_setting('shop.tenant', true)"));
+        Assert.Equal(["42"], await one.QueryAsync("execute p"));
 
-        await one.AskAsync("create temporary table t(i int); insert into t values (7)");
-        Assert.Equal(["7"], await one.AskAsync("select i from t"));
-        await one.LeaveAsync();
-        Assert.StartsWith("error 42P01", (await other.AskAsync("select i from t"))[0], StringComparison.Ordinal);
+        await one.QueryAsync("create temporary table t(i int); insert into t values (7)");
+        Assert.Equal(["7"], await one.QueryAsync("select i from t"));
+        await one.TerminateAsync();
+        Assert.StartsWith("error 42P01", (await other.QueryAsync("select i from t"))[0], StringComparison.Ordinal);
         Assert.DoesNotContain("catalogs", pooler.Log, StringComparison.Ordinal);
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task A_setting_of_a_function_follows_its_client_before_the_functions_are_read(int version)
     {
         var server = await versions.GetAsync(version);
@@ -104,19 +104,19 @@ public sealed class VersionTests(PostgresVersions versions)
             $"create function early{version}() returns int language sql as 'select set_config(''early.tenant'', ''one'', false); select 1'"
         );
         await using var pooler = await StartAsync(server, ("default_pool_size", 1));
-        // The question for the functions needs this table, and is given up at the first login.
+        // The schema query needs this table, and is given up at the first login.
         await owner.ExecuteAsync("begin; lock table pg_extension in access exclusive mode");
         using var one = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         using var other = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
 
-        Assert.Equal(["1"], await one.AskAsync($"select early{version}()"));
+        Assert.Equal(["1"], await one.QueryAsync($"select early{version}()"));
         await owner.ExecuteAsync("rollback");
-        Assert.Equal([""], await other.AskAsync("select coalesce(current_setting('early.tenant', true), '')"));
-        Assert.Equal(["one"], await one.AskAsync("select current_setting('early.tenant', true)"));
+        Assert.Equal([""], await other.QueryAsync("select coalesce(current_setting('early.tenant', true), '')"));
+        Assert.Equal(["one"], await one.QueryAsync("select current_setting('early.tenant', true)"));
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task A_setting_of_a_new_function_follows_its_client(int version)
     {
         var server = await versions.GetAsync(version);
@@ -124,20 +124,20 @@ public sealed class VersionTests(PostgresVersions versions)
         await using var pooler = await StartAsync(server, ("default_pool_size", 2));
         using var one = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         using var other = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
-        // The question for the functions needs this table, and now has to wait.
+        // The schema query needs this table, and now has to wait.
         await owner.ExecuteAsync("begin; lock table pg_extension in access exclusive mode");
-        await one.AskAsync(
+        await one.QueryAsync(
             $"create function fresh{version}() returns int language sql as 'select set_config(''fresh.tenant'', ''one'', false); select 1'"
         );
 
-        Assert.Equal(["1"], await one.AskAsync($"select fresh{version}()"));
-        Assert.Equal([""], await other.AskAsync("select coalesce(current_setting('fresh.tenant', true), '')"));
-        Assert.Equal(["one"], await one.AskAsync("select current_setting('fresh.tenant', true)"));
+        Assert.Equal(["1"], await one.QueryAsync($"select fresh{version}()"));
+        Assert.Equal([""], await other.QueryAsync("select coalesce(current_setting('fresh.tenant', true), '')"));
+        Assert.Equal(["one"], await one.QueryAsync("select current_setting('fresh.tenant', true)"));
         await owner.ExecuteAsync("rollback");
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task Statements_that_drivers_prepare_by_one_name_stay_apart_on_one_server(int version)
     {
         var server = await versions.GetAsync(version);
@@ -156,37 +156,37 @@ public sealed class VersionTests(PostgresVersions versions)
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
-    public async Task Notifications_reach_who_listens(int version)
+    [MemberData(nameof(Selected))]
+    public async Task Notifications_reach_listening_clients(int version)
     {
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server);
         await using var listener = await pooler.ConnectAsync("app");
-        await using var speaker = await pooler.ConnectAsync("app");
-        ConcurrentQueue<string> told = new();
-        listener.Notification += (_, heard) => told.Enqueue($"{heard.Channel} {heard.Payload}");
+        await using var notifier = await pooler.ConnectAsync("app");
+        ConcurrentQueue<string> notifications = new();
+        listener.Notification += (_, received) => notifications.Enqueue($"{received.Channel} {received.Payload}");
 
         await listener.ExecuteAsync("listen news");
         await listener.ExecuteAsync("select 1");
-        await speaker.ExecuteAsync("notify other, 'no'; notify news, 'yes'");
+        await notifier.ExecuteAsync("notify other, 'no'; notify news, 'yes'");
         await listener.WaitAsync(TestContext.Current.CancellationToken);
 
-        Assert.Equal(["news yes"], told);
+        Assert.Equal(["news yes"], notifications);
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
-    public async Task A_client_of_protocol_3_2_has_its_long_key_and_a_query_is_cancelled(int version)
+    [MemberData(nameof(Selected))]
+    public async Task A_protocol_3_2_client_gets_a_long_key_that_cancels_its_query(int version)
     {
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server);
         using var client = await WireClient.ConnectAsync(pooler.Port);
 
         Assert.True(
-            await client.BeginAsync(
+            await client.StartAsync(
                 new WireScript
                 {
-                    Opening = output =>
+                    CustomStartup = output =>
                         FrontendMessages.WriteStartupMessage(
                             output,
                             StartupCode.Protocol32,
@@ -196,7 +196,7 @@ public sealed class VersionTests(PostgresVersions versions)
                 "app"
             )
         );
-        Assert.Contains(client.Heard, line => line.Contains("key of 32 bytes", StringComparison.Ordinal));
+        Assert.Contains(client.Received, line => line.Contains("key of 32 bytes", StringComparison.Ordinal));
         await using var sleeper = await pooler.ConnectAsync("app");
         await using var direct = await server.ConnectAsync("app", Users.Admin);
         await using NpgsqlCommand sleep = new("select pg_sleep(100)", sleeper);
@@ -204,15 +204,15 @@ public sealed class VersionTests(PostgresVersions versions)
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
-    public async Task Reports_have_the_figures_of_the_statistics_views(int version)
+    [MemberData(nameof(Selected))]
+    public async Task Reports_have_the_stats_of_the_statistics_views(int version)
     {
         var cancellation = TestContext.Current.CancellationToken;
         var server = await versions.GetAsync(version);
         await using var connection = await server.ConnectAsync("app", Users.Admin);
         await connection.ExecuteAsync("create extension pg_stat_statements");
         await using PostgresSource source = new(
-            new NpgsqlSlimDataSourceBuilder(Connections.Describe(server.Port, "app", Users.Admin))
+            new NpgsqlSlimDataSourceBuilder(Connections.GetConnectionString(server.Port, "app", Users.Admin))
                 .EnableArrays()
                 .Build(),
             2,
@@ -234,41 +234,41 @@ public sealed class VersionTests(PostgresVersions versions)
             MetricTable.Queries,
             MetricTable.OpenSessions,
         ];
-        HashSet<string> seen = [];
-        for (var i = 0; i < 300 && !seen.IsSupersetOf(counted); i++)
+        HashSet<string> actual = [];
+        for (var i = 0; i < 300 && !actual.IsSupersetOf(counted); i++)
         {
             await Task.Delay(100, cancellation);
             await connection.ExecuteAsync("select 1");
             values.Clear();
             await source.ReadAsync(values, cancellation);
-            seen.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
+            actual.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
         }
 
-        Assert.Superset(counted.ToHashSet(), seen);
+        Assert.Superset(counted.ToHashSet(), actual);
         Assert.Contains(MetricTable.BlockReads, values);
         Assert.Contains(MetricTable.WalSyncs, values);
         Assert.Contains(MetricTable.SessionWrites, values);
-        Assert.Contains(source.Statements(start), statement =>
+        Assert.Contains(source.GetStatements(start), statement =>
             statement.Text.Contains($"written{version}", StringComparison.Ordinal) && statement.Calls == 1
         );
     }
 
     [Theory]
-    [MemberData(nameof(Chosen))]
+    [MemberData(nameof(Selected))]
     public async Task A_database_can_be_dropped_though_dcp_keeps_a_server_there(int version)
     {
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server);
         var visited = $"visited{version}";
         using var admin = await RawClient.LogInAsync(pooler.Port, "postgres", Users.Admin);
-        Assert.Empty(await admin.AskAsync($"create database {visited}"));
+        Assert.Empty(await admin.QueryAsync($"create database {visited}"));
         using (var visitor = await RawClient.LogInAsync(pooler.Port, visited, Users.Admin))
         {
-            Assert.Equal(["1"], await visitor.AskAsync("select 1"));
-            await visitor.LeaveAsync();
+            Assert.Equal(["1"], await visitor.QueryAsync("select 1"));
+            await visitor.TerminateAsync();
         }
 
-        Assert.Empty(await admin.AskAsync($"drop database {visited}"));
+        Assert.Empty(await admin.QueryAsync($"drop database {visited}"));
     }
 
     private static Task<PoolerProcess> StartAsync(PostgresServer server, params (string, object)[] settings) =>

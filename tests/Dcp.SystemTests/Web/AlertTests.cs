@@ -12,7 +12,7 @@ public sealed class AlertTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public Task Of_a_healthy_node_there_is_nothing_to_say() =>
+    public Task No_alert_fires_for_a_healthy_node() =>
         AssertFiringAsync(
             "30m",
             [],
@@ -55,7 +55,7 @@ public sealed class AlertTests : IDisposable
         );
 
     [Fact]
-    public Task Of_a_node_in_trouble_each_alert_says_its_part() =>
+    public Task Each_alert_fires_for_a_failing_node() =>
         AssertFiringAsync(
             "30m",
             [
@@ -118,7 +118,7 @@ public sealed class AlertTests : IDisposable
         AssertFiringAsync("2m", ["DcpAbsent"], [("up{job=\"else\"}", "1x240")]);
 
     /// <summary>Samples come each quarter of a minute.</summary>
-    private async Task AssertFiringAsync(string at, string[] alerts, (string Series, string Values)[] input)
+    private async Task AssertFiringAsync(string evalTime, string[] alerts, (string Series, string Values)[] input)
     {
         var path = Path.Combine(_directory, "test.yml");
         var expected =
@@ -139,7 +139,7 @@ public sealed class AlertTests : IDisposable
             )}
                 promql_expr_test:
                   - expr: count by (alertname) (ALERTS{"{alertstate=\"firing\"}"})
-                    eval_time: {at}
+                    eval_time: {evalTime}
                     exp_samples: {expected}
 
             """,

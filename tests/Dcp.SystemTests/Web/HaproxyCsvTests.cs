@@ -1,4 +1,4 @@
-using Dcp.SystemTests.Balance;
+using Dcp.SystemTests.LoadBalancing;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Web;
@@ -9,9 +9,9 @@ namespace Dcp.SystemTests.Web;
 public sealed class HaproxyCsvTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Columns_stand_where_HAProxy_has_them_and_rows_say_the_same()
+    public async Task Columns_stand_where_HAProxy_has_them_and_rows_are_the_same()
     {
-        var (haproxyPort, dcpPort, none) = (Ports.Free(), Ports.Free(), Ports.Free());
+        var (haproxyPort, dcpPort, closedPort) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
         await using var haproxy = await HaproxyProcess.StartAsync(
             $"""
             defaults
@@ -26,21 +26,21 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
               stats uri /
               stats show-legends
             listen in
-              bind 127.0.0.1:{Ports.Free()}
+              bind 127.0.0.1:{Ports.Reserve()}
               balance leastconn
               server up 127.0.0.1:{postgres.Port} check inter 500 fall 1 weight 7
-              server down 127.0.0.1:{none} check inter 500 fall 1
+              server down 127.0.0.1:{closedPort} check inter 500 fall 1
               server unchecked 127.0.0.1:{postgres.Port} backup
             """,
             haproxyPort
         );
         var config = PoolerConfig.For(postgres.Server);
-        config.More = $"""
+        config.ExtraSections = $"""
             [frontend in]
-            bind = 127.0.0.1:{Ports.Free()}
+            bind = 127.0.0.1:{Ports.Reserve()}
             balance = leastconn
             server up = 127.0.0.1:{postgres.Port} check inter=500 fall=1 weight=7
-            server down = 127.0.0.1:{none} check inter=500 fall=1
+            server down = 127.0.0.1:{closedPort} check inter=500 fall=1
             server unchecked = 127.0.0.1:{postgres.Port} backup
             [web]
             listen = 127.0.0.1:{dcpPort}
@@ -48,13 +48,13 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("(web)");
         Dictionary<string, int> ports = [];
-        var theirs = await new Balancer("HAProxy", ports, haproxyPort, () => haproxy.Log, haproxy).StatisticsAsync(
+        var haproxyStats = await new Balancer("HAProxy", ports, haproxyPort, () => haproxy.Log, haproxy).GetStatsAsync(
             AreChecked
         );
-        var ours = await new Balancer("dcp", ports, dcpPort, () => pooler.Log, pooler).StatisticsAsync(AreChecked);
+        var dcpStats = await new Balancer("dcp", ports, dcpPort, () => pooler.Log, pooler).GetStatsAsync(AreChecked);
 
-        string[] ourColumns = [.. ours["in/up"].Keys];
-        Assert.Equal(theirs["in/up"].Keys.Take(ourColumns.Length), ourColumns);
+        string[] ourColumns = [.. dcpStats["in/up"].Keys];
+        Assert.Equal(haproxyStats["in/up"].Keys.Take(ourColumns.Length), ourColumns);
         string[] compared =
         [
             "pxname",
@@ -81,8 +81,8 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
                 if (name == "unchecked" && column.StartsWith("check", StringComparison.Ordinal))
                     continue;
                 Assert.True(
-                    theirs[$"in/{name}"][column] == ours[$"in/{name}"][column],
-                    $"{name}, {column}: HAProxy says '{theirs[$"in/{name}"][column]}', dcp '{ours[$"in/{name}"][column]}'"
+                    haproxyStats[$"in/{name}"][column] == dcpStats[$"in/{name}"][column],
+                    $"{name}, {column}: HAProxy says '{haproxyStats[$"in/{name}"][column]}', dcp '{dcpStats[$"in/{name}"][column]}'"
                 );
             }
         }
@@ -91,13 +91,13 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
             var column in (string[])["pxname", "svname", "status", "act", "bck", "pid", "sid", "type", "mode", "algo"]
         )
             Assert.True(
-                theirs["in/BACKEND"][column] == ours["in/BACKEND"][column],
-                $"{column}: HAProxy says '{theirs["in/BACKEND"][column]}', dcp '{ours["in/BACKEND"][column]}'"
+                haproxyStats["in/BACKEND"][column] == dcpStats["in/BACKEND"][column],
+                $"{column}: HAProxy says '{haproxyStats["in/BACKEND"][column]}', dcp '{dcpStats["in/BACKEND"][column]}'"
             );
         foreach (var column in (string[])["pxname", "svname", "status", "pid", "sid", "type", "mode"])
             Assert.True(
-                theirs["in/FRONTEND"][column] == ours["in/FRONTEND"][column],
-                $"{column}: HAProxy says '{theirs["in/FRONTEND"][column]}', dcp '{ours["in/FRONTEND"][column]}'"
+                haproxyStats["in/FRONTEND"][column] == dcpStats["in/FRONTEND"][column],
+                $"{column}: HAProxy says '{haproxyStats["in/FRONTEND"][column]}', dcp '{dcpStats["in/FRONTEND"][column]}'"
             );
     }
 

@@ -12,13 +12,13 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
 {
     private const string Token = "0123456789abcdef";
 
-    private readonly int _port = Ports.Free();
+    private readonly int _port = Ports.Reserve();
 
     [Fact]
-    public async Task Whatever_is_sent_is_refused_and_nothing_of_it_makes_a_line_of_the_log()
+    public async Task Invalid_requests_are_rejected_and_cannot_forge_log_lines()
     {
         var config = PoolerConfig.For(postgres.Server);
-        config.More =
+        config.ExtraSections =
             $"[web]\nlisten = 127.0.0.1:{_port}\ntoken act = operator {Token}\nuser anna = operator {Users.Password}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("(web)");
@@ -58,9 +58,9 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
         ];
         foreach (var (request, statuses) in requests)
         {
-            var (status, answer) = await SendAsync(request);
+            var (status, response) = await SendAsync(request);
             Assert.True(statuses.Contains(status), $"{status} for {request[..Math.Min(120, request.Length)]}");
-            Assert.DoesNotContain("<script>", answer, StringComparison.Ordinal);
+            Assert.DoesNotContain("<script>", response, StringComparison.Ordinal);
             Assert.Equal("1", await client.ScalarAsync("select 1"));
         }
 
@@ -82,29 +82,29 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromSeconds(60));
         await socket.ConnectAsync(IPAddress.Loopback, _port, limit.Token);
-        StringBuilder answer = new();
+        StringBuilder response = new();
         try
         {
             var bytes = Encoding.Latin1.GetBytes(request);
             for (var sent = 0; sent < bytes.Length; )
                 sent += await socket.SendAsync(bytes.AsMemory(sent), limit.Token);
 
-            // A complete request waits for its answer; an incomplete one is followed by the end of the input.
+            // A complete request waits for its response; an incomplete one is followed by the end of the input.
             if (!request.Contains("HTTP/1.1", StringComparison.Ordinal))
                 socket.Shutdown(SocketShutdown.Send);
             var buffer = new byte[64 * 1024];
             while (
-                !answer.ToString().Contains("\r\n\r\n", StringComparison.Ordinal)
+                !response.ToString().Contains("\r\n\r\n", StringComparison.Ordinal)
                 && await socket.ReceiveAsync(buffer, limit.Token) is > 0 and int length
             )
-                answer.Append(Encoding.Latin1.GetString(buffer, 0, length));
+                response.Append(Encoding.Latin1.GetString(buffer, 0, length));
         }
         catch (SocketException)
         {
             // Closed while something was on its way.
         }
 
-        var text = answer.ToString();
+        var text = response.ToString();
         return (
             text.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)
                 ? int.Parse(text.AsSpan(9, 3), System.Globalization.CultureInfo.InvariantCulture)

@@ -7,7 +7,7 @@ using Dcp.Workload.Database;
 namespace Dcp.SystemTests.Web;
 
 /// <summary>
-/// The distribution's Prometheus takes the metrics of a running dcp, native histograms too, and answers every question
+/// The distribution's Prometheus takes the metrics of a running dcp, native histograms too, and answers every query
 /// of docs/grafana.
 /// </summary>
 public sealed partial class PrometheusTests(PostgresFixture postgres)
@@ -18,16 +18,16 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     /// <summary>Panels that are empty when all is well.</summary>
     private static readonly string[] s_mayBeEmpty = ["Targets down", "Not ready"];
 
-    private readonly int _port = Ports.Free();
+    private readonly int _port = Ports.Reserve();
 
     [Fact]
     public async Task Every_panel_of_the_dashboard_and_every_alert_is_answered()
     {
         Assert.True(File.Exists(Prometheus), $"{Prometheus} is missing: apt-get install prometheus");
-        int web = Ports.Free(),
-            front = Ports.Free();
+        int web = Ports.Reserve(),
+            front = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
-        config.More = $"""
+        config.ExtraSections = $"""
             [frontend in]
             bind = 127.0.0.1:{front}
             server here = 127.0.0.1:{postgres.Port} check inter=500
@@ -66,15 +66,15 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
 
         using CancellationTokenSource done = new();
         var load = LoadAsync(pooler, front, done.Token);
-        await AskUntilAsync("scrapes succeed", async http => await ValuesAsync(http, "up") is [1]);
+        await PollUntilAsync("scrapes succeed", async http => await ValuesAsync(http, "up") is [1]);
         foreach (var (panel, expression) in Panels())
         {
-            await AskUntilAsync($"{panel}: {expression}", async http =>
+            await PollUntilAsync($"{panel}: {expression}", async http =>
                 (await ValuesAsync(http, expression)).Count > 0 || s_mayBeEmpty.Contains(panel)
             );
         }
 
-        await AskUntilAsync("rules are evaluated", async http =>
+        await PollUntilAsync("rules are evaluated", async http =>
         {
             JsonElement[] rules =
             [
@@ -94,9 +94,9 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     [Fact]
     public async Task Native_histograms_have_all_buckets()
     {
-        var web = Ports.Free();
+        var web = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
-        config.More = $"[web]\nlisten = 127.0.0.1:{web}\n";
+        config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("(web)");
         var directory = GuardedProcess.CreateDirectory("dcp-test-prometheus-");
@@ -122,10 +122,10 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
         for (var i = 0; i < 50; i++)
             await client.ScalarAsync("select 1");
 
-        await AskUntilAsync("50 transactions", async http =>
+        await PollUntilAsync("50 transactions", async http =>
             await ValuesAsync(http, "sum(histogram_count(dcp_transaction_duration_seconds))") is [>= 50]
         );
-        await AskUntilAsync("a quantile", async http =>
+        await PollUntilAsync("a quantile", async http =>
             await ValuesAsync(http, "histogram_quantile(0.5, sum(dcp_transaction_duration_seconds))") is [> 0 and < 10]
         );
     }
@@ -139,8 +139,8 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
         {
             await using (var client = await pooler.ConnectAsync())
                 await client.ScalarAsync("select 1");
-            await using (var passed = await Connections.OpenAsync(front, "app", Users.Trust))
-                await passed.ScalarAsync("select 1");
+            await using (var viaFrontend = await Connections.OpenAsync(front, "app", Users.Trust))
+                await viaFrontend.ScalarAsync("select 1");
             await Task.WhenAny(Task.Delay(50, done));
         }
     }
@@ -161,7 +161,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
                     .GetProperty("expr")
                     .GetString()!
                     .Replace("$__rate_interval", "30s", StringComparison.Ordinal);
-                yield return (panel.GetProperty("title").GetString()!, Variable().Replace(expression, ".*"));
+                yield return (panel.GetProperty("title").GetString()!, VariableRegex().Replace(expression, ".*"));
             }
         }
     }
@@ -188,17 +188,17 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
 
     private static async Task<JsonElement> GetAsync(HttpClient http, string path)
     {
-        using var answer = await http.GetAsync($"api/v1/{path}", TestContext.Current.CancellationToken);
-        var body = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-        if (answer.StatusCode == System.Net.HttpStatusCode.BadRequest)
+        using var response = await http.GetAsync($"api/v1/{path}", TestContext.Current.CancellationToken);
+        var body = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        if (response.StatusCode == System.Net.HttpStatusCode.BadRequest)
             Assert.Fail($"{path}: {body}");
-        answer.EnsureSuccessStatusCode();
+        response.EnsureSuccessStatusCode();
         using var document = JsonDocument.Parse(body);
         return document.RootElement.GetProperty("data").Clone();
     }
 
     /// <summary>Asks again and again, for two minutes at least; Prometheus may not be up yet.</summary>
-    private async Task AskUntilAsync(string what, Func<HttpClient, Task<bool>> isSo)
+    private async Task PollUntilAsync(string description, Func<HttpClient, Task<bool>> condition)
     {
         using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_port}/") };
         var last = "";
@@ -206,7 +206,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
         {
             try
             {
-                if (await isSo(http))
+                if (await condition(http))
                     return;
             }
             catch (HttpRequestException exception)
@@ -217,9 +217,9 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             await Task.Delay(200, TestContext.Current.CancellationToken);
         }
 
-        Assert.Fail($"no answer: {what} {last}");
+        Assert.Fail($"no answer: {description} {last}");
     }
 
     [GeneratedRegex(@"\$(instance|database)")]
-    private static partial Regex Variable();
+    private static partial Regex VariableRegex();
 }

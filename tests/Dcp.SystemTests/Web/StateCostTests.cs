@@ -4,14 +4,14 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Web;
 
-/// <summary>The operator sees that each call of a function with dynamic SQL costs a question and a cleaning.</summary>
-public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser) : IClassFixture<PageBrowser>
+/// <summary>The operator sees that each call of a function with dynamic SQL costs a probe and a reset.</summary>
+public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string Function = "\"<img src=x>\"";
     private const string Call = $"select {Function}('select 1')";
     private const string Reason = "calls <img src=x>, which runs EXECUTE with SQL that dcp cannot predict";
 
-    private readonly int _port = Ports.Free();
+    private readonly int _port = Ports.Reserve();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -20,11 +20,11 @@ public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser
     {
         await using var pooler = await StartAsync();
         await using var client = await pooler.ConnectAsync("app", Users.Admin);
-        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(2));
+        using CancellationTokenSource timeout = new(TimeSpan.FromMinutes(2));
         var problems = "";
         while (!problems.Contains(Reason, StringComparison.Ordinal))
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             for (var i = 0; i < 200; i++)
                 await client.ExecuteAsync(Call);
             problems = (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output;
@@ -35,12 +35,12 @@ public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser
 
         // dcp counts after it has answered. The next statement waits for that.
         await client.ExecuteAsync("select 1");
-        var before = await CostsAsync(pooler);
+        var before = await GetCostsAsync(pooler);
         for (var i = 0; i < 10; i++)
             await client.ExecuteAsync(Call);
         await client.ExecuteAsync("select 1");
-        var (questions, cleanings) = await CostsAsync(pooler);
-        Assert.Equal((before.Questions + 10, before.Cleanings + 10), (questions, cleanings));
+        var (probes, resets) = await GetCostsAsync(pooler);
+        Assert.Equal((before.Probes + 10, before.Resets + 10), (probes, resets));
         Assert.Contains(
             $"|select {Function}(?)|{Reason}\n",
             (await pooler.ConsoleAsync("SHOW STATE_CAUSES")).Output,
@@ -49,19 +49,19 @@ public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser
 
         using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_port}") };
         var metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative), Cancellation);
-        Assert.Matches($@"\ndcp_pool_state_questions_total\{{[^}}]*\}} {questions}\n", metrics);
-        Assert.Matches($@"\ndcp_pool_state_cleanings_total\{{[^}}]*\}} {cleanings}\n", metrics);
+        Assert.Matches($@"\ndcp_pool_state_questions_total\{{[^}}]*\}} {probes}\n", metrics);
+        Assert.Matches($@"\ndcp_pool_state_cleanings_total\{{[^}}]*\}} {resets}\n", metrics);
         Assert.DoesNotContain("<img", metrics, StringComparison.Ordinal);
         using var status = JsonDocument.Parse(
             await http.GetStringAsync(new Uri("/api/status", UriKind.Relative), Cancellation)
         );
-        Assert.Equal(questions, status.RootElement.GetProperty("pools")[0].GetProperty("questions").GetInt64());
+        Assert.Equal(probes, status.RootElement.GetProperty("pools")[0].GetProperty("questions").GetInt64());
 
         var page = await browser.OpenAsync();
         await page.GoToAsync(http.BaseAddress.ToString());
         await page.WaitForFunctionAsync(
             $"() => document.querySelector('#causes').innerText.includes('{Reason}')",
-            PageBrowser.Patience
+            BrowserFixture.WaitOptions
         );
         Assert.Equal(0, await page.EvaluateExpressionAsync<int>("document.images.length"));
         await page.BrowserContext.CloseAsync();
@@ -74,7 +74,7 @@ public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser
             await direct.ExecuteAsync(
                 $"create function {Function}(q text) returns void language plpgsql as 'begin execute q; end'"
             );
-        PoolerConfig config = new() { More = $"[web]\nlisten = 127.0.0.1:{_port}" };
+        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{_port}" };
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={database}";
         config.Settings["pool_mode"] = "transaction";
         var pooler = await DcpProcess.StartAsync(config);
@@ -82,7 +82,7 @@ public sealed class StateCostTests(PostgresFixture postgres, PageBrowser browser
         return pooler;
     }
 
-    private static async Task<(long Questions, long Cleanings)> CostsAsync(PoolerProcess pooler)
+    private static async Task<(long Probes, long Resets)> GetCostsAsync(PoolerProcess pooler)
     {
         var row = (await pooler.ConsoleAsync("SHOW STATE_COSTS")).Output.Trim().Split('|');
         return (long.Parse(row[3], CultureInfo.InvariantCulture), long.Parse(row[4], CultureInfo.InvariantCulture));

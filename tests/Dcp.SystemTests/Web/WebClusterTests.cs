@@ -37,8 +37,8 @@ public sealed class WebClusterTests(PostgresFixture postgres)
 
     private static async Task<JsonElement> ClusterAsync(ClusterHosts hosts, int node)
     {
-        string[] command = [.. hosts.Inside(node), "python3", "-c", Get];
-        var answer = (await Tool.RunAsync(command[0], command[1..])).EnsureSuccess();
-        return JsonDocument.Parse(answer.Output).RootElement.GetProperty("cluster");
+        string[] command = [.. hosts.GetCommandPrefix(node), "python3", "-c", Get];
+        var response = (await Tool.RunAsync(command[0], command[1..])).EnsureSuccess();
+        return JsonDocument.Parse(response.Output).RootElement.GetProperty("cluster");
     }
 }

@@ -11,15 +11,15 @@ namespace Dcp.SystemTests.Web;
 /// The web page of a running dcp in the distribution's Chromium. With DCP_SCREENSHOTS naming a directory, pictures are
 /// left there.
 /// </summary>
-public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
-    : IClassFixture<PageBrowser>,
+public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browser)
+    : IClassFixture<BrowserFixture>,
         IAsyncLifetime
 {
-    private const string Evil = "<script>alert(1)</script>";
+    private const string HostileText = "<script>alert(1)</script>";
 
-    private readonly List<string> _complaints = [];
+    private readonly List<string> _errors = [];
     private readonly List<string> _requests = [];
-    private readonly int _port = Ports.Free();
+    private readonly int _port = Ports.Reserve();
     private IPage? _page;
     private PoolerProcess? _pooler;
 
@@ -33,10 +33,10 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("track_statements", 1));
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} check=tcp inter=1s";
-        config.Databases[$"\"{Evil}\""] = $"host=127.0.0.1 port={postgres.Port} dbname=app";
-        config.More = $"""
+        config.Databases[$"\"{HostileText}\""] = $"host=127.0.0.1 port={postgres.Port} dbname=app";
+        config.ExtraSections = $"""
             [frontend in]
-            bind = 127.0.0.1:{Ports.Free()}
+            bind = 127.0.0.1:{Ports.Reserve()}
             server here = 127.0.0.1:{postgres.Port} check inter=1s
             server gone = 127.0.0.1:1 check inter=1s
             [web]
@@ -49,15 +49,15 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await _pooler.WaitForLogAsync("(web)");
         _page = await browser.OpenAsync();
         _page.Request += (_, e) => _requests.Add(e.Request.Url);
-        _page.PageError += (_, e) => _complaints.Add(e.Message);
+        _page.PageError += (_, e) => _errors.Add(e.Message);
         _page.Console += (_, e) =>
         {
-            // A browser complains of each answer that is no success; being asked who one is, is none.
+            // A browser complains of each response that is no success; being asked who one is, is none.
             if (
                 e.Message.Type is ConsoleType.Error or ConsoleType.Warning
                 && !e.Message.Text.Contains("401", StringComparison.Ordinal)
             )
-                _complaints.Add(e.Message.Text);
+                _errors.Add(e.Message.Text);
         };
     }
 
@@ -75,7 +75,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
     [InlineData(360, "light")]
     public async Task Everything_is_shown_within_the_window_and_hostile_names_are_text(int width, string scheme)
     {
-        await using var evil = await Pooler.ConnectAsync(Evil);
+        await using var evil = await Pooler.ConnectAsync(HostileText);
         await evil.ScalarAsync("select 1");
         await using var busy = await Pooler.ConnectAsync();
         await busy.ExecuteAsync("begin");
@@ -90,9 +90,9 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
                 + ".history').length >= 3 && document.querySelector('#targets .bad')"
         );
         await WaitAsync("[...document.querySelectorAll('.chart p')].some(p => p.textContent.includes('p99'))");
-        await ShotAsync($"page-{width}-{scheme}");
+        await SaveScreenshotAsync($"page-{width}-{scheme}");
 
-        var name = Evil.Replace("/", "\\/", StringComparison.Ordinal);
+        var name = HostileText.Replace("/", "\\/", StringComparison.Ordinal);
         Assert.True(
             await Page.EvaluateExpressionAsync<bool>($"document.querySelector('#pools').textContent.includes('{name}')")
         );
@@ -125,14 +125,14 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
                     "[...document.querySelectorAll('.scroll')].filter(e => e.scrollWidth > e.clientWidth).length"
                 )
             );
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
         Assert.All(_requests, url => Assert.StartsWith(Address, url, StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData(1280, "light")]
     [InlineData(390, "dark")]
-    public async Task The_cluster_is_shown_with_who_holds_which_address(int width, string scheme)
+    public async Task The_cluster_is_shown_with_the_holder_of_each_address(int width, string scheme)
     {
         const string Cluster = """
             {"quorum":true,"manager":{"coordinator":"ha1","quorum":true,"fencing":true,"maintenance":false},
@@ -165,7 +165,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             "document.querySelectorAll('#nodes tbody tr').length === 3 && document.querySelectorAll('#targets "
                 + ".history').length >= 3"
         );
-        await ShotAsync($"cluster-{width}-{scheme}");
+        await SaveScreenshotAsync($"cluster-{width}-{scheme}");
 
         Assert.Equal(
             "quorum · coordinator ha1 · fencing on",
@@ -193,7 +193,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             ) <= 0,
             "the page is wider than its window"
         );
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     [Fact]
@@ -231,7 +231,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waiting for "
                 + "a server'))"
         );
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     [Fact]
@@ -248,30 +248,30 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             "[...document.querySelectorAll('#clients tbody tr')].map(row => row.cells[1].textContent).join() "
                 + "=== 'idle in transaction,waiting for a server'"
         );
-        await ShotAsync("clients");
+        await SaveScreenshotAsync("clients");
 
         await holder.ExecuteAsync("commit");
         await waiting;
         await WaitAsync(
             "[...document.querySelectorAll('#clients tbody tr')].every(row => row.cells[1].textContent === 'idle')"
         );
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     [Fact]
-    public async Task Without_statements_the_page_says_why()
+    public async Task Without_statements_the_page_reports_why()
     {
         await OpenAsync(600, "light", "ben");
         await WaitAsync(
             "document.querySelector('#statements-hint').textContent.startsWith('Top statements by database time') && document.querySelector('#statements .empty').checkVisibility()"
         );
-        await ShotAsync("statements-none");
+        await SaveScreenshotAsync("statements-none");
 
         (await Pooler.ConsoleAsync("SET track_statements = 0")).EnsureSuccess();
         await Page.ReloadAsync();
         await WaitAsync("document.querySelector('#statements-hint').textContent.includes('track_statements = 1')");
-        await ShotAsync("statements-off");
-        Assert.Empty(_complaints);
+        await SaveScreenshotAsync("statements-off");
+        Assert.Empty(_errors);
     }
 
     [Fact]
@@ -288,11 +288,11 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await Page.HoverAsync("#latency figure:not([hidden]) .plot");
 
         await WaitAsync($"/ to .*: [0-9]+ \\([0-9]+ %\\)/.test({Figure}.querySelector('p').textContent)");
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     [Fact]
-    public async Task The_page_says_that_dcp_does_not_answer()
+    public async Task The_page_reports_that_dcp_does_not_answer()
     {
         await OpenAsync(1280, "light", "ben");
         await WaitAsync(
@@ -308,7 +308,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
                 "^dcp is not responding. The data on this page is [0-9]+ s old",
                 await Page.EvaluateExpressionAsync<string>("document.querySelector('#stale').textContent")
             );
-            await ShotAsync("stale");
+            await SaveScreenshotAsync("stale");
         }
         finally
         {
@@ -353,7 +353,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         await WaitAsync(
             "[...document.querySelectorAll('#hour figure')].every(figure => / peak [0-9]/.test(figure.textContent))"
         );
-        Assert.Empty(_complaints);
+        Assert.Empty(_errors);
     }
 
     [Fact]
@@ -396,11 +396,11 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             "document.querySelector(\"#targets button[aria-label='Ready in/here']\").click()"
         );
         await WaitAsync("document.querySelector(\"#targets button[aria-label='Drain in/here']\")");
-        Assert.DoesNotContain(_complaints, complaint => !complaint.Contains("409", StringComparison.Ordinal));
+        Assert.DoesNotContain(_errors, error => !error.Contains("409", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_wrong_password_lets_nobody_in_and_a_viewer_has_no_buttons()
+    public async Task A_wrong_password_admits_no_user_and_a_viewer_has_no_buttons()
     {
         await Page.GoToAsync(Address);
         await LogInAsync("ben", "wrong");
@@ -446,11 +446,11 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
 
             // Those that are too many are accepted before they are closed, and the last of them may be on their way
             // yet.
-            var open = Descriptors();
+            var open = CountOpenFiles();
             for (var i = 0; i < 100 && open >= 400; i++)
             {
                 await Task.Delay(100, TestContext.Current.CancellationToken);
-                open = Descriptors();
+                open = CountOpenFiles();
             }
 
             Assert.True(open < 400, $"{open} descriptors are open");
@@ -479,7 +479,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         Assert.Equal(0, await Pooler.WaitForExitAsync());
     }
 
-    private int Descriptors() => Directory.GetFiles($"/proc/{Pooler.Pid}/fd").Length;
+    private int CountOpenFiles() => Directory.GetFiles($"/proc/{Pooler.Pid}/fd").Length;
 
     private async Task OpenAsync(int width, string scheme, string user)
     {
@@ -505,9 +505,9 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
     }
 
     private Task<IJSHandle> WaitAsync(string condition) =>
-        Page.WaitForFunctionAsync($"() => Boolean({condition})", PageBrowser.Patience);
+        Page.WaitForFunctionAsync($"() => Boolean({condition})", BrowserFixture.WaitOptions);
 
-    private async Task ShotAsync(string name)
+    private async Task SaveScreenshotAsync(string name)
     {
         if (Environment.GetEnvironmentVariable("DCP_SCREENSHOTS") is { Length: > 0 } directory)
             await Page.ScreenshotAsync(
@@ -516,7 +516,7 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
             );
     }
 
-    /// <summary>Asks until the answer is that, for half a minute at most.</summary>
+    /// <summary>Asks until the response is that, for half a minute at most.</summary>
     private async Task WaitForPageAsync(string path, HttpStatusCode expected)
     {
         using HttpClient http = new();
@@ -525,10 +525,10 @@ public sealed class WebPageTests(PostgresFixture postgres, PageBrowser browser)
         {
             try
             {
-                using var answer = await http.GetAsync(Address + path, TestContext.Current.CancellationToken);
-                if (answer.StatusCode == expected)
+                using var response = await http.GetAsync(Address + path, TestContext.Current.CancellationToken);
+                if (response.StatusCode == expected)
                     return;
-                last = $"{answer.StatusCode}";
+                last = $"{response.StatusCode}";
             }
             catch (HttpRequestException exception)
             {

@@ -11,23 +11,23 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
     private const string Name = "page.example";
 
     private readonly CertificateFiles _files = new();
-    private readonly int _port = Ports.Free();
+    private readonly int _port = Ports.Reserve();
 
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public async Task A_renewed_certificate_is_taken_up_by_a_reload_and_a_broken_one_is_not()
+    public async Task A_renewed_certificate_is_picked_up_by_a_reload_and_a_broken_one_is_not()
     {
         var (certificate, key) = _files.Issue(Name, addresses: "127.0.0.1");
         await using var pooler = await StartAsync(certificate, key);
-        using Visitor before = new(_files.Authority, _port);
+        using HttpsBrowser before = new(_files.Authority, _port);
         Assert.Equal("ready\n", await before.GetAsync("/ready"));
         var first = before.Serial;
 
         _files.Issue(Name, addresses: "127.0.0.1");
         Assert.Equal("ready\n", await before.GetAsync("/ready"));
         (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
-        using Visitor after = new(_files.Authority, _port);
+        using HttpsBrowser after = new(_files.Authority, _port);
         Assert.Equal("ready\n", await after.GetAsync("/ready"));
         Assert.NotEqual(first, after.Serial);
 
@@ -38,7 +38,7 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
         await File.WriteAllTextAsync(certificate, "no certificate", TestContext.Current.CancellationToken);
         await pooler.ConsoleAsync("RELOAD");
         await pooler.WaitForLogAsync("[web]: ");
-        using Visitor last = new(_files.Authority, _port);
+        using HttpsBrowser last = new(_files.Authority, _port);
         Assert.Equal("ready\n", await last.GetAsync("/ready"));
         Assert.Equal(after.Serial, last.Serial);
     }
@@ -48,37 +48,38 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
     {
         var (certificate, key) = _files.Issue(Name, addresses: "127.0.0.1");
         await using var pooler = await StartAsync(certificate, key);
-        using Visitor visitor = new(_files.Authority, _port);
-        Assert.Equal("ready\n", await visitor.GetAsync("/ready"));
-        Assert.Equal(HttpVersion.Version20, visitor.Version);
+        using HttpsBrowser browser = new(_files.Authority, _port);
+        Assert.Equal("ready\n", await browser.GetAsync("/ready"));
+        Assert.Equal(HttpVersion.Version20, browser.Version);
 
         using HttpClient plain = new();
         await Assert.ThrowsAnyAsync<HttpRequestException>(() =>
             plain.GetAsync($"http://127.0.0.1:{_port}/ready", TestContext.Current.CancellationToken)
         );
-        using HttpClient stranger = new();
+        using HttpClient untrustingClient = new();
         await Assert.ThrowsAnyAsync<HttpRequestException>(() =>
-            stranger.GetAsync($"https://127.0.0.1:{_port}/ready", TestContext.Current.CancellationToken)
+            untrustingClient.GetAsync($"https://127.0.0.1:{_port}/ready", TestContext.Current.CancellationToken)
         );
-        Assert.Equal("ready\n", await visitor.GetAsync("/ready"));
+        Assert.Equal("ready\n", await browser.GetAsync("/ready"));
     }
 
     private async Task<PoolerProcess> StartAsync(string certificate, string key)
     {
         var config = PoolerConfig.For(postgres.Server);
-        config.More = $"[web]\nlisten = 127.0.0.1:{_port}\ntls_cert_file = {certificate}\ntls_key_file = {key}\n";
+        config.ExtraSections =
+            $"[web]\nlisten = 127.0.0.1:{_port}\ntls_cert_file = {certificate}\ntls_key_file = {key}\n";
         var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("(web)");
         return pooler;
     }
 
     /// <summary>A browser's connection, which trusts the test's authority alone.</summary>
-    private sealed class Visitor : IDisposable
+    private sealed class HttpsBrowser : IDisposable
     {
         private readonly HttpClient _http;
         private readonly int _port;
 
-        public Visitor(string authority, int port)
+        public HttpsBrowser(string authority, int port)
         {
             _port = port;
             X509ChainPolicy policy = new()
@@ -113,12 +114,12 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
 
         public async Task<string> GetAsync(string path)
         {
-            using var answer = await _http.GetAsync(
+            using var response = await _http.GetAsync(
                 $"https://127.0.0.1:{_port}{path}",
                 TestContext.Current.CancellationToken
             );
-            Version = answer.Version;
-            return await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+            Version = response.Version;
+            return await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         }
 
         public void Dispose() => _http.Dispose();

@@ -11,11 +11,11 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
 {
     internal const string Direct = "direct";
 
-    private readonly OpenDirectory _files = new();
+    private readonly SharedTempDirectory _files = new();
     private readonly Dictionary<string, PoolerProcess> _poolers = [];
     private readonly Dictionary<string, string> _databases = [];
     private readonly Dictionary<string, NpgsqlConnection> _admins = [];
-    private readonly Dictionary<string, string> _heardDirectly = [];
+    private readonly Dictionary<string, string> _directResponses = [];
 
     public async ValueTask InitializeAsync()
     {
@@ -50,9 +50,9 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
         _files.Dispose();
     }
 
-    internal int PortOf(string mode) => mode == Direct ? postgres.Port : _poolers[mode].Port;
+    internal int GetPort(string mode) => mode == Direct ? postgres.Port : _poolers[mode].Port;
 
-    internal string LogOf(string mode) => _poolers[mode].Log;
+    internal string GetLog(string mode) => _poolers[mode].Log;
 
     /// <summary>The database of a mode, without the tables that the script before has made.</summary>
     internal async Task<string> EmptyDatabaseAsync(string mode, string before)
@@ -67,6 +67,6 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
     }
 
     /// <summary>Runs what asks the database itself only once.</summary>
-    internal async Task<string> DirectlyAsync(string name, Func<Task<string>> run) =>
-        _heardDirectly.TryGetValue(name, out var heard) ? heard : _heardDirectly[name] = await run();
+    internal async Task<string> GetDirectResponseAsync(string name, Func<Task<string>> run) =>
+        _directResponses.TryGetValue(name, out var received) ? received : _directResponses[name] = await run();
 }

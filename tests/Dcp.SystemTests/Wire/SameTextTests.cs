@@ -1,11 +1,11 @@
 using Dcp.SystemTests.Support;
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire;
 
 /// <summary>
 /// Clients prepare the same text in sessions that interpret it differently: with another search_path, role, time zone
-/// or encoding. Each gets the same answers as without a pooler, though they share a server.
+/// or encoding. Each gets the same responses as without a pooler, though they share a server.
 /// </summary>
 public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
 {
@@ -101,29 +101,29 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
     [MemberData(nameof(Cases))]
     public async Task A_text_means_to_each_client_what_it_means_in_its_own_session(string name)
     {
-        var directly = await PlayAsync(name, postgres.Port);
-        Assert.DoesNotContain("E ", directly, StringComparison.Ordinal);
+        var direct = await RunScenarioAsync(name, postgres.Port);
+        Assert.DoesNotContain("E ", direct, StringComparison.Ordinal);
 
-        Assert.Equal(directly, await PlayAsync(name, _pooler!.Port));
+        Assert.Equal(direct, await RunScenarioAsync(name, _pooler!.Port));
     }
 
-    /// <summary>The answers to all clients, two rounds of each.</summary>
-    private async Task<string> PlayAsync(string name, int port)
+    /// <summary>The responses to all clients, two rounds of each.</summary>
+    private async Task<string> RunScenarioAsync(string name, int port)
     {
         var (set, values, sql) = s_cases[name];
         WireClient[] clients = [.. await Task.WhenAll(values.Select(_ => WireClient.ConnectAsync(port)))];
         foreach (var client in clients)
-            Assert.True(await client.BeginAsync(new WireScript { User = "postgres" }, _database));
+            Assert.True(await client.StartAsync(new WireScript { User = "postgres" }, _database));
         string[] parameters = sql.Contains('$', StringComparison.Ordinal) ? ["1"] : [];
         for (var round = 0; round < 2; round++)
         {
             foreach (var (client, value) in clients.Zip(values))
             {
-                await SayAsync(client, Query(string.Format(null, set, value)));
-                await SayAsync(client, Parse($"s{round}", sql), Describe($"s{round}"), Sync);
+                await SendMessagesAsync(client, Query(string.Format(null, set, value)));
+                await SendMessagesAsync(client, Parse($"s{round}", sql), Describe($"s{round}"), Sync);
                 for (var old = 0; old <= round; old++)
-                    await SayAsync(client, Bind($"s{old}", parameters), Execute, Sync);
-                await SayAsync(client, Query("rollback"));
+                    await SendMessagesAsync(client, Bind($"s{old}", parameters), Execute, Sync);
+                await SendMessagesAsync(client, Query("rollback"));
             }
         }
 
@@ -131,14 +131,17 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
             client.Dispose();
         return string.Join(
             '\n',
-            clients.SelectMany(client => client.Heard).Where(line => line[0] is 'T' or 'D' or 'E')
+            clients.SelectMany(client => client.Received).Where(line => line[0] is 'T' or 'D' or 'E')
         );
     }
 
-    private static async Task SayAsync(WireClient client, params Action<System.Buffers.IBufferWriter<byte>>[] step)
+    private static async Task SendMessagesAsync(
+        WireClient client,
+        params Action<System.Buffers.IBufferWriter<byte>>[] step
+    )
     {
-        await client.SayAsync(step);
-        var (code, count) = AwaitedBy(step);
-        Assert.True(await client.HearAsync(code, count), string.Join('\n', client.Heard));
+        await client.SendMessagesAsync(step);
+        var (code, count) = GetAwaited(step);
+        Assert.True(await client.ReadUntilAsync(code, count), string.Join('\n', client.Received));
     }
 }

@@ -10,18 +10,18 @@ namespace Dcp.SystemTests.Wire;
 /// </summary>
 internal sealed class WireClient : IDisposable
 {
-    private const int LongestMessage = 64 * 1024 * 1024;
+    private const int MaxMessageLength = 64 * 1024 * 1024;
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-    private readonly MessageAssembler _assembler = new(LongestMessage);
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly byte[] _buffer = new byte[64 * 1024];
-    private readonly ArrayBufferWriter<byte> _answer = new();
+    private readonly ArrayBufferWriter<byte> _authResponse = new();
     private BackendLogin? _login;
-    private Action<IBufferWriter<byte>>? _firstAnswer;
+    private Action<IBufferWriter<byte>>? _firstAuthResponse;
     private int _found;
 
     /// <summary>The received messages, in order.</summary>
-    internal List<string> Heard { get; } = [];
+    internal List<string> Received { get; } = [];
 
     internal static async Task<WireClient> ConnectAsync(int port)
     {
@@ -34,27 +34,27 @@ internal sealed class WireClient : IDisposable
     internal static async Task<WireClient> LogInAsync(int port, string database)
     {
         var client = await ConnectAsync(port);
-        Assert.True(await client.BeginAsync(new WireScript(), database), string.Join('\n', client.Heard));
-        client.Heard.Clear();
+        Assert.True(await client.StartAsync(new WireScript(), database), string.Join('\n', client.Received));
+        client.Received.Clear();
         client._found = 0;
         return client;
     }
 
-    /// <summary>The script's startup packet and its answer. False: the connection is over.</summary>
-    internal async Task<bool> BeginAsync(WireScript script, string database)
+    /// <summary>The script's startup packet and its response. False: the connection is over.</summary>
+    internal async Task<bool> StartAsync(WireScript script, string database)
     {
         _login = script.Password is null
             ? null
             : new BackendLogin(ServerCredentials.FromPassword(script.User, script.Password));
-        _firstAnswer = script.Answer;
-        return await SayAsync(output => script.WriteStartup(output, database))
-            && await HearAsync(BackendCode.ReadyForQuery, 1);
+        _firstAuthResponse = script.AuthResponse;
+        return await SendMessagesAsync(output => script.WriteStartup(output, database))
+            && await ReadUntilAsync(BackendCode.ReadyForQuery, 1);
     }
 
     /// <summary>
     /// Sends messages. False if the other side has closed the connection; its last messages are recorded.
     /// </summary>
-    internal async Task<bool> SayAsync(params Action<IBufferWriter<byte>>[] messages)
+    internal async Task<bool> SendMessagesAsync(params Action<IBufferWriter<byte>>[] messages)
     {
         ArrayBufferWriter<byte> output = new();
         foreach (var message in messages)
@@ -68,17 +68,17 @@ internal sealed class WireClient : IDisposable
             await Task.WhenAny(sending, Task.Delay(5, TestContext.Current.CancellationToken));
         }
 
-        return await sending >= 0 || await HearAsync(BackendCode.ReadyForQuery, int.MaxValue);
+        return await sending >= 0 || await ReadUntilAsync(BackendCode.ReadyForQuery, int.MaxValue);
     }
 
     /// <summary>
     /// Reads on until so many messages of a kind have come. False: the connection ended, which is noted too.
     /// </summary>
-    internal async Task<bool> HearAsync(BackendCode code, int count)
+    internal async Task<bool> ReadUntilAsync(BackendCode code, int count)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromSeconds(60));
-        while (Heard.Skip(_found).Count(line => line[0] == (char)code) < count)
+        while (Received.Skip(_found).Count(line => line[0] == (char)code) < count)
         {
             try
             {
@@ -87,12 +87,12 @@ internal sealed class WireClient : IDisposable
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"Nothing comes any more after:\n{string.Join('\n', Heard)}");
+                Assert.Fail($"Nothing comes any more after:\n{string.Join('\n', Received)}");
             }
         }
 
-        Assert.InRange(Heard.Skip(_found).Count(line => line[0] == (char)code), 0, count);
-        _found = Heard.Count;
+        Assert.InRange(Received.Skip(_found).Count(line => line[0] == (char)code), 0, count);
+        _found = Received.Count;
         return true;
     }
 
@@ -130,30 +130,30 @@ internal sealed class WireClient : IDisposable
         }
 
         if (length == 0)
-            Heard.Add("the end");
+            Received.Add("the end");
         else
-            Take(_buffer.AsSpan(0, length));
-        if (_answer.WrittenCount > 0)
+            HandleInput(_buffer.AsSpan(0, length));
+        if (_authResponse.WrittenCount > 0)
         {
-            await SendAsync(_answer.WrittenMemory);
-            _answer.Clear();
+            await SendAsync(_authResponse.WrittenMemory);
+            _authResponse.Clear();
         }
 
         return length > 0;
     }
 
-    private void Answer(ReadOnlySpan<byte> asked)
+    private void RespondToAuth(ReadOnlySpan<byte> request)
     {
-        if (_firstAnswer is { } given)
-            given(_answer);
+        if (_firstAuthResponse is { } custom)
+            custom(_authResponse);
         else
-            _login?.Receive((byte)BackendCode.Authentication, asked, _answer);
-        if (_firstAnswer is not null)
+            _login?.Receive((byte)BackendCode.Authentication, request, _authResponse);
+        if (_firstAuthResponse is not null)
             _login = null;
-        _firstAnswer = null;
+        _firstAuthResponse = null;
     }
 
-    private void Take(ReadOnlySpan<byte> bytes)
+    private void HandleInput(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
         {
@@ -165,9 +165,9 @@ internal sealed class WireClient : IDisposable
             // A pooler reports some parameters of its own in addition to the database's.
             if ((BackendCode)type == BackendCode.ParameterStatus && body.StartsWith("pgbouncer."u8))
                 continue;
-            Heard.Add(HeardText.Of((BackendCode)type, body));
+            Received.Add(ResponseText.Format((BackendCode)type, body));
             if ((BackendCode)type == BackendCode.Authentication)
-                Answer(body);
+                RespondToAuth(body);
         }
     }
 }

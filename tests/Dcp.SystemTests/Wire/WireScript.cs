@@ -5,8 +5,8 @@ using Dcp.Wire;
 namespace Dcp.SystemTests.Wire;
 
 /// <summary>
-/// Messages that are sent to both the database and the pooler. A step's messages are sent together, and its answers are
-/// awaited before the next. Between steps the pooler gives the client another server, if possible.
+/// Messages that are sent to both the database and the pooler. A step's messages are sent together, and its responses
+/// are awaited before the next. Between steps the pooler gives the client another server, if possible.
 /// </summary>
 internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
 {
@@ -21,15 +21,15 @@ internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
     internal string[] Modes { get; init; } = Transactions;
 
     /// <summary>The script's session state keeps the client on its server.</summary>
-    internal bool KeepsServer { get; init; }
+    internal bool PinsServer { get; init; }
 
     internal string User { get; init; } = Users.Trust;
 
     /// <summary>The client's password, for any authentication method. Null: it does not know any method.</summary>
     internal string? Password { get; init; }
 
-    /// <summary>Sent in place of the first answer to that.</summary>
-    internal Action<IBufferWriter<byte>>? Answer { get; init; }
+    /// <summary>Sent in place of the first response to that.</summary>
+    internal Action<IBufferWriter<byte>>? AuthResponse { get; init; }
 
     /// <summary>Null: the script's own.</summary>
     internal string? Database { get; init; }
@@ -38,15 +38,15 @@ internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
     internal KeyValuePair<string, string>[] Startup { get; init; } = [];
 
     /// <summary>Sent in place of a startup packet.</summary>
-    internal Action<IBufferWriter<byte>>? Opening { get; init; }
+    internal Action<IBufferWriter<byte>>? CustomStartup { get; init; }
 
     /// <summary>SQL that prepares the database for the script, run directly and as its owner.</summary>
-    internal string Before { get; init; } = "";
+    internal string SetupSql { get; init; } = "";
 
     internal void WriteStartup(IBufferWriter<byte> output, string database)
     {
-        if (Opening is not null)
-            Opening(output);
+        if (CustomStartup is not null)
+            CustomStartup(output);
         else
             FrontendMessages.WriteStartupMessage(
                 output,

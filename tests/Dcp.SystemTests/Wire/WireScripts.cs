@@ -17,7 +17,7 @@ internal static class WireScripts
             SessionScripts.All,
             StartupScripts.All,
             ResetScripts.All,
-            RefusedScripts.All,
+            RejectedLoginScripts.All,
             PasswordScripts.All,
             LargeScripts.All,
         }

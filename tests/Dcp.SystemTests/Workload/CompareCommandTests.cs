@@ -11,7 +11,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     : IClassFixture<FlightsFixture>,
         IDisposable
 {
-    private const string Hurried = """{"delay": 1, "batch_size": 4}""";
+    private const string FastArguments = """{"delay": 1, "batch_size": 4}""";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-compare").FullName;
 
@@ -23,8 +23,8 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2))
         );
-        var pooled = FlightsFixture.UriOf(pooler.Port, flights.Database);
-        var console = FlightsFixture.UriOf(pooler.Port, "pgbouncer", Users.Admin);
+        var pooled = FlightsFixture.GetUri(pooler.Port, flights.Database);
+        var console = FlightsFixture.GetUri(pooler.Port, "pgbouncer", Users.Admin);
         var run = await CompareAsync(
             "--targets",
             $"direct={flights.Uri},pooled={pooled}",
@@ -78,7 +78,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     }
 
     [Fact]
-    public async Task A_target_that_fails_leaves_the_others_their_figures()
+    public async Task A_target_that_fails_leaves_the_others_their_stats()
     {
         var run = await CompareAsync(
             "--targets",
@@ -175,7 +175,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     }
 
     private string[] Arguments(params string[] arguments) =>
-        ["workload", "compare", "flights", "--args", Hurried, "--pause", "0", "--out", _directory, .. arguments];
+        ["workload", "compare", "flights", "--args", FastArguments, "--pause", "0", "--out", _directory, .. arguments];
 
     private async Task<ToolResult> CompareAsync(params string[] arguments) =>
         await Tool.RunAsync(await DcpBinary.PathAsync(), Arguments(arguments));

@@ -1,6 +1,6 @@
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
-using Dcp.Workload.Filling;
+using Dcp.Workload.DataGeneration;
 
 namespace Dcp.SystemTests.Workload;
 
@@ -27,14 +27,14 @@ public sealed class FillTests(PostgresFixture postgres)
 
     private static async Task<List<string>> FillAsync(string uri, string rows, params string[] values)
     {
-        Told told = new();
-        await SchemaFill.RunAsync(
+        ProgressLines progress = new();
+        await SchemaFiller.RunAsync(
             uri,
             FillOptions.Parse(rows, values, seed: 1),
-            told,
+            progress,
             TestContext.Current.CancellationToken
         );
-        return told.Lines;
+        return progress.Lines;
     }
 
     [Fact]
@@ -44,8 +44,8 @@ public sealed class FillTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync(Base + Shop);
 
-        var told = await FillAsync(
-            FlightsFixture.UriOf(postgres.Port, database, Users.Admin),
+        var progress = await FillAsync(
+            FlightsFixture.GetUri(postgres.Port, database, Users.Admin),
             "300,people=200,Order line=2000",
             "people.name=Ada|Ben"
         );
@@ -58,13 +58,13 @@ public sealed class FillTests(PostgresFixture postgres)
                 "public.products: 300 rows",
                 "public.Order line: 2,000 rows",
             ],
-            told
+            progress
         );
         Assert.Equal("2", await connection.ScalarAsync("select count(distinct name) from people"));
         Assert.Equal("3", await connection.ScalarAsync("select count(distinct status) from orders"));
         Assert.Equal("5", await connection.ScalarAsync("select count(distinct \"how many\") from \"Order line\""));
 
-        Assert.All(await FillAsync(FlightsFixture.UriOf(postgres.Port, database, Users.Admin), "10"), line =>
+        Assert.All(await FillAsync(FlightsFixture.GetUri(postgres.Port, database, Users.Admin), "10"), line =>
             Assert.EndsWith("skipped, already has rows", line, StringComparison.Ordinal)
         );
         Assert.Equal("200", await connection.ScalarAsync("select count(*) from people"));
@@ -76,7 +76,7 @@ public sealed class FillTests(PostgresFixture postgres)
     [InlineData("10", "wishes.text", "TABLE.COLUMN=ONE|ANOTHER")]
     [InlineData("10", "wishes.color=red", "unknown column 'wishes.color'")]
     [InlineData("10", "", "ran out of distinct values for unique column")]
-    public async Task Impossible_options_are_refused_and_no_row_is_written(string rows, string value, string expected)
+    public async Task Impossible_options_are_rejected_and_no_row_is_written(string rows, string value, string expected)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
@@ -85,14 +85,18 @@ public sealed class FillTests(PostgresFixture postgres)
         );
 
         var error = await Assert.ThrowsAsync<BadInputException>(() =>
-            FillAsync(FlightsFixture.UriOf(postgres.Port, database, Users.Admin), rows, value.Length > 0 ? [value] : [])
+            FillAsync(
+                FlightsFixture.GetUri(postgres.Port, database, Users.Admin),
+                rows,
+                value.Length > 0 ? [value] : []
+            )
         );
 
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from first"));
     }
 
-    private sealed class Told : IProgress<string>
+    private sealed class ProgressLines : IProgress<string>
     {
         public List<string> Lines { get; } = [];
 

@@ -16,7 +16,7 @@ public sealed class FlightsFixture(PostgresFixture postgres) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         Database = await postgres.CreateDatabaseAsync();
-        Uri = UriOf(postgres.Port, Database);
+        Uri = GetUri(postgres.Port, Database);
         await InitAsync(Uri, Flights);
     }
 
@@ -24,10 +24,10 @@ public sealed class FlightsFixture(PostgresFixture postgres) : IAsyncLifetime
 
     public Task<NpgsqlConnection> ConnectAsync() => postgres.ConnectAsync(Database, Users.Admin);
 
-    internal static string UriOf(int port, string database, string user = Users.Scram) =>
+    internal static string GetUri(int port, string database, string user = Users.Scram) =>
         $"postgresql://{user}:{System.Uri.EscapeDataString(Users.Password)}@127.0.0.1:{port}/{database}?sslmode=disable";
 
     /// <returns>The progress messages.</returns>
     internal static Task<IReadOnlyList<string>> InitAsync(string uri, int flights) =>
-        Prepared.InitAsync("flights", uri, ("flights", $"{flights}"));
+        WorkloadDatabase.InitAsync("flights", uri, ("flights", $"{flights}"));
 }

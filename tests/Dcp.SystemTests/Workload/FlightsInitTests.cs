@@ -10,7 +10,7 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
     public async Task Every_flight_has_its_companions_and_each_combination_is_used_once()
     {
         var database = await postgres.CreateDatabaseAsync();
-        await FlightsFixture.InitAsync(FlightsFixture.UriOf(postgres.Port, database), 4_000);
+        await FlightsFixture.InitAsync(FlightsFixture.GetUri(postgres.Port, database), 4_000);
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
         Assert.Equal(
@@ -47,10 +47,10 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_second_time_does_nothing_and_another_size_makes_the_tables_anew()
+    public async Task A_second_init_does_nothing_and_another_size_recreates_the_tables()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var uri = FlightsFixture.UriOf(postgres.Port, database);
+        var uri = FlightsFixture.GetUri(postgres.Port, database);
         await FlightsFixture.InitAsync(uri, 100);
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         var oid = await connection.ScalarAsync("select 'flights'::regclass::oid::bigint");
@@ -58,25 +58,25 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
         Assert.Equal(["100 flights are already loaded: nothing to do"], await FlightsFixture.InitAsync(uri, 100));
         Assert.Equal(oid, await connection.ScalarAsync("select 'flights'::regclass::oid::bigint"));
 
-        var said = await FlightsFixture.InitAsync(uri, 70);
-        Assert.Equal("dropping the existing tables (dcp workload flights: 100 flights, form 2)", said[0]);
+        var output = await FlightsFixture.InitAsync(uri, 70);
+        Assert.Equal("dropping the existing tables (dcp workload flights: 100 flights, form 2)", output[0]);
         Assert.Equal("70", await connection.ScalarAsync("select count(*) from seat_inventory"));
     }
 
     [Fact]
-    public async Task Tables_of_somebody_else_are_left_alone()
+    public async Task Unrelated_tables_are_not_touched()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("create table planes (tail text); insert into planes values ('D-ABCD')");
 
-        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
-            FlightsFixture.InitAsync(FlightsFixture.UriOf(postgres.Port, database), 100)
+        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+            FlightsFixture.InitAsync(FlightsFixture.GetUri(postgres.Port, database), 100)
         );
 
         Assert.Contains(
             "table planes already exists and was not created by this workload",
-            refused.Message,
+            rejected.Message,
             StringComparison.Ordinal
         );
         Assert.Equal("D-ABCD", await connection.ScalarAsync("select tail from planes"));
@@ -90,7 +90,7 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
         using CancellationTokenSource stop = new();
         Task load = new WorkloadSetup(TimeProvider.System).RunAsync(
             "flights",
-            FlightsFixture.UriOf(postgres.Port, database),
+            FlightsFixture.GetUri(postgres.Port, database),
             new Dictionary<string, string>(),
             new StopAtFirstBatch(stop),
             stop.Token

@@ -43,14 +43,14 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
     }
 
     [Fact]
-    public async Task An_error_says_how_many_connections_could_be_opened()
+    public async Task An_error_reports_how_many_connections_could_be_opened()
     {
         await LimitAsync(Allowed);
-        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() =>
+        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
             new WorkloadRunner(TimeProvider.System).RunAsync(
                 Options with
                 {
-                    OpenLimit = TimeSpan.FromSeconds(9.5),
+                    OpenTimeout = TimeSpan.FromSeconds(9.5),
                 },
                 null,
                 TestContext.Current.CancellationToken

@@ -10,18 +10,18 @@ namespace Dcp.SystemTests.Workload;
 internal sealed class RestartOnce(PostgresServer server, int connections, CancellationTokenSource stop)
     : IProgress<RunProgress>
 {
-    private const int Enough = 5;
+    private const int RequiredReports = 5;
 
     private bool _isBack;
-    private int _whole;
+    private int _healthyReports;
 
     /// <summary>A guard for a run that <see cref="RestartOnce"/> ends: for a server that does not come back.</summary>
-    public static TimeSpan Longest { get; } = TimeSpan.FromMinutes(5);
+    public static TimeSpan MaxDuration { get; } = TimeSpan.FromMinutes(5);
 
     /// <summary>As after a power cut, instead of a stop.</summary>
     public bool Kills { get; init; }
 
-    public Task? Done { get; private set; }
+    public Task? Completion { get; private set; }
 
     public long CyclesBefore { get; private set; }
 
@@ -29,13 +29,13 @@ internal sealed class RestartOnce(PostgresServer server, int connections, Cancel
 
     public void Report(RunProgress value)
     {
-        if (Done is null && value.Cycles > 0)
-            Done = RunAsync();
+        if (Completion is null && value.Cycles > 0)
+            Completion = RunAsync();
         if (!Volatile.Read(ref _isBack))
             CyclesBefore = value.Cycles;
         else if (value.OpenConnections != connections || value.Cycles <= CyclesBefore)
-            _whole = 0;
-        else if (++_whole == Enough)
+            _healthyReports = 0;
+        else if (++_healthyReports == RequiredReports)
             stop.Cancel();
         CyclesAfter = value.Cycles;
     }
@@ -43,7 +43,7 @@ internal sealed class RestartOnce(PostgresServer server, int connections, Cancel
     private async Task RunAsync()
     {
         await (Kills ? server.KillAsync() : server.StopAsync());
-        await server.StartAgainAsync();
+        await server.RestartAsync();
         Volatile.Write(ref _isBack, true);
     }
 }

@@ -8,10 +8,10 @@ namespace Dcp.SystemTests.Workload;
 public sealed class RestartTests
 {
     [Fact]
-    public async Task A_run_goes_on_when_the_database_restarts_and_counts_the_errors_by_state()
+    public async Task A_run_continues_when_the_database_restarts_and_counts_the_errors_by_state()
     {
         await using var server = await PostgresServer.StartAsync();
-        var uri = FlightsFixture.UriOf(server.Port, "app");
+        var uri = FlightsFixture.GetUri(server.Port, "app");
         await FlightsFixture.InitAsync(uri, 1_000);
         using CancellationTokenSource stop = new();
         RestartOnce restart = new(server, connections: 6, stop);
@@ -22,12 +22,12 @@ public sealed class RestartTests
             Arguments = new Dictionary<string, string> { ["delay"] = "1", ["batch_size"] = "4" },
             Connections = 6,
             Workers = 2,
-            Duration = RestartOnce.Longest,
+            Duration = RestartOnce.MaxDuration,
             Launcher = new InProcessLauncher(),
         };
 
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(options, restart, stop.Token);
-        await restart.Done!;
+        await restart.Completion!;
 
         Assert.Equal("interrupted", result.Partial);
         Assert.True(restart.CyclesAfter > restart.CyclesBefore, "no cycle ended after the restart");

@@ -40,13 +40,13 @@ public sealed class RunSamplingTests : IAsyncLifetime
         );
         await using (sampling)
         {
-            await LooksAsync(3);
+            await WaitForSamplesAsync(3);
             var start = DateTimeOffset.UtcNow;
             for (var id = 0; id < 100; id++)
                 await ExecuteAsync(connection, $"insert into numbers values ({id}, {2 * id})");
             await ExecuteAsync(connection, "begin");
             await ExecuteAsync(connection, "update numbers set n = n + 1");
-            await LooksAsync(3);
+            await WaitForSamplesAsync(3);
             await ExecuteAsync(connection, "commit");
 
             var result = await sampling.AddToAsync(Empty(start, DateTimeOffset.UtcNow));
@@ -68,7 +68,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
                 ];
             Assert.Contains(1, Values(MetricTable.IdleInTransaction));
             Assert.All(Values(MetricTable.OpenSessions), open => Assert.Equal(1, open));
-            HashSet<string> seen = [.. result.Samples.SelectMany(sample => sample.Values.Keys)];
+            HashSet<string> actual = [.. result.Samples.SelectMany(sample => sample.Values.Keys)];
             string[] expected =
             [
                 MetricTable.Queries,
@@ -81,12 +81,12 @@ public sealed class RunSamplingTests : IAsyncLifetime
                 MetricTable.WalSyncs,
                 MetricTable.StatementMean,
                 MetricTable.RunQueue,
-                MetricTable.BeyondCores,
+                MetricTable.SessionsBeyondCores,
                 MetricTable.WaitsNone,
                 MetricTable.HostCpu,
                 MetricTable.LoadCpu,
             ];
-            Assert.Empty(expected.Except(seen));
+            Assert.Empty(expected.Except(actual));
             Assert.Contains("track_wal_io_timing = on", result.Options["server"], StringComparison.Ordinal);
         }
     }
@@ -95,7 +95,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
     /// Waits for a number of further samples, counted by the sampler's last query. The connection that counts them uses
     /// another database, and is not in the samples.
     /// </summary>
-    private async Task LooksAsync(int count)
+    private async Task WaitForSamplesAsync(int count)
     {
         const string Last = """
             select query_start::text from pg_stat_activity
@@ -119,12 +119,12 @@ public sealed class RunSamplingTests : IAsyncLifetime
         limit.CancelAfter(TimeSpan.FromMinutes(1));
 
         // The first that is seen may be over already.
-        HashSet<string> seen = [];
-        while (seen.Count <= count)
+        HashSet<string> actual = [];
+        while (actual.Count <= count)
         {
             if (await command.ExecuteScalarAsync(Cancellation) is string moment)
-                seen.Add(moment);
-            Assert.False(limit.IsCancellationRequested, $"the sampler has looked {seen.Count} times");
+                actual.Add(moment);
+            Assert.False(limit.IsCancellationRequested, $"the sampler has looked {actual.Count} times");
             await Task.Delay(20, CancellationToken.None);
         }
     }
@@ -137,7 +137,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
 
     private static RunResult Empty(DateTimeOffset start, DateTimeOffset end)
     {
-        OperationResult nothing = new("__connect__", 0, 0, 0, 0, 0, 0, 0, 0, "");
+        OperationResult emptyOperation = new("__connect__", 0, 0, 0, 0, 0, 0, 0, 0, "");
         return new RunResult
         {
             RunName = "none",
@@ -152,7 +152,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
             StartTime = start,
             EndTime = end,
             Operations = [],
-            Connect = nothing,
+            Connect = emptyOperation,
             Errors = [],
             Retries = 0,
             Reconnects = 0,

@@ -10,7 +10,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     : IClassFixture<FlightsFixture>,
         IDisposable
 {
-    private const string Hurried = """{"delay": 1, "batch_size": 4}""";
+    private const string FastArguments = """{"delay": 1, "batch_size": 4}""";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-workload").FullName;
 
@@ -31,7 +31,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "--workers",
             "2",
             "--args",
-            Hurried,
+            FastArguments,
             "--name",
             "r1",
             "--out",
@@ -61,9 +61,9 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task Json_is_all_there_is_when_it_is_asked_for()
+    public async Task The_json_option_prints_only_JSON()
     {
-        var run = await DcpAsync("run", "flights", "--uri", flights.Uri, "-i", "1", "--args", Hurried, "--json");
+        var run = await DcpAsync("run", "flights", "--uri", flights.Uri, "-i", "1", "--args", FastArguments, "--json");
         var file = Path.Combine(_directory, "x.run.json");
         await File.WriteAllTextAsync(file, run.EnsureSuccess().Output, TestContext.Current.CancellationToken);
 
@@ -83,7 +83,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "-i",
             "3",
             "--args",
-            Hurried,
+            FastArguments,
             "--name",
             "f1",
             "--out",
@@ -102,7 +102,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task An_argument_file_that_is_no_json_is_named()
+    public async Task An_argument_file_that_is_no_json_is_reported()
     {
         var file = Path.Combine(_directory, "args.json");
         await File.WriteAllTextAsync(file, "delay: 3", TestContext.Current.CancellationToken);
@@ -130,7 +130,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "--step-duration",
             "1",
             "--args",
-            Hurried,
+            FastArguments,
             "--name",
             "l1",
             "--out",
@@ -148,9 +148,9 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task Prometheus_sees_a_run_that_goes_on()
+    public async Task Prometheus_sees_a_run_in_progress()
     {
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         using var run = await StartAsync(
             "run",
             "flights",
@@ -159,7 +159,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "-c",
             "2",
             "--args",
-            Hurried,
+            FastArguments,
             "-p",
             $"{port}"
         );
@@ -204,7 +204,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task Init_says_when_there_is_nothing_to_do()
+    public async Task Init_reports_when_there_is_nothing_to_do()
     {
         var init = await DcpAsync("init", "flights", "--uri", flights.Uri, "--flights", $"{FlightsFixture.Flights}");
 
@@ -265,7 +265,11 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         "--uri",
         "postgresql://trust_user@127.0.0.1:{port}/postgres"
     )]
-    public async Task An_error_is_one_line_and_an_exit_code(int exitCode, string complaint, params string[] arguments)
+    public async Task An_error_is_one_line_and_an_exit_code(
+        int exitCode,
+        string expectedError,
+        params string[] arguments
+    )
     {
         var result = await DcpAsync([
             .. arguments.Select(a =>
@@ -274,7 +278,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             ),
         ]);
 
-        Assert.Contains(complaint, result.Error, StringComparison.Ordinal);
+        Assert.Contains(expectedError, result.Error, StringComparison.Ordinal);
         Assert.Equal(exitCode, result.ExitCode);
         Assert.DoesNotContain(" at Dcp.", result.Error, StringComparison.Ordinal);
         if (exitCode != 2)
@@ -296,14 +300,14 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "--workers",
             "2",
             "--args",
-            Hurried,
+            FastArguments,
             "--name",
             "s1",
             "--out",
             _directory
         );
         var output = run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var workers = await WorkersOfAsync(run, count: 2);
+        var workers = await GetWorkerPidsAsync(run, count: 2);
         await using (var connection = await flights.ConnectAsync())
         {
             while (
@@ -336,9 +340,9 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "--workers",
             "2",
             "--args",
-            Hurried
+            FastArguments
         );
-        var workers = await WorkersOfAsync(run, count: 2);
+        var workers = await GetWorkerPidsAsync(run, count: 2);
         run.Kill();
 
         while (workers.Any(w => Directory.Exists($"/proc/{w}")))
@@ -358,7 +362,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             "--workers",
             "2",
             "--args",
-            Hurried,
+            FastArguments,
             "--name",
             "k1",
             "--out",
@@ -366,7 +370,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         );
         var output = run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         var error = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        var workers = await WorkersOfAsync(run, count: 2);
+        var workers = await GetWorkerPidsAsync(run, count: 2);
         await using (var connection = await flights.ConnectAsync())
         {
             // Many cycles of both workers.
@@ -392,7 +396,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("max_client_conn", 500), ("default_pool_size", 4))
         );
-        var uri = FlightsFixture.UriOf(pooler.Port, flights.Database);
+        var uri = FlightsFixture.GetUri(pooler.Port, flights.Database);
         var run = await Tool.RunAsync(
             "sh",
             [
@@ -411,7 +415,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
                 "200",
                 "--no-prepare",
                 "--args",
-                Hurried,
+                FastArguments,
             ]
         );
 
@@ -432,11 +436,11 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         return Process.Start(info)!;
     }
 
-    private static async Task<int[]> WorkersOfAsync(Process run, int count)
+    private static async Task<int[]> GetWorkerPidsAsync(Process run, int count)
     {
         while (true)
         {
-            var pids = Processes.ChildrenOf(run.Id);
+            var pids = Processes.GetChildren(run.Id);
             if (pids.Length == count)
                 return pids;
             Assert.False(run.HasExited);

@@ -13,7 +13,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
     [MemberData(nameof(Names))]
     public async Task A_workload_is_made_run_and_verified(string name)
     {
-        var uri = FlightsFixture.UriOf(postgres.Port, await postgres.CreateDatabaseAsync());
+        var uri = FlightsFixture.GetUri(postgres.Port, await postgres.CreateDatabaseAsync());
         var size = name == "flights" ? "--flights" : "--events";
         var arguments =
             name == "flights"
@@ -69,7 +69,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
             "run",
             script,
             "--uri",
-            FlightsFixture.UriOf(postgres.Port, "app"),
+            FlightsFixture.GetUri(postgres.Port, "app"),
             "-c",
             "4",
             "-i",
@@ -97,7 +97,7 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
                 StringComparison.Ordinal
             );
             Assert.All(workload.Arguments.Concat(workload.InitArguments), a =>
-                Assert.Matches($"(?m)^{a.Name} +{a.Default} +{a.Allowed} +", list)
+                Assert.Matches($"(?m)^{a.Name} +{a.Default} +{a.AllowedValues} +", list)
             );
         }
 

@@ -10,14 +10,14 @@ namespace Dcp.SystemTests.Workload;
 [Trait("Category", "Tools")]
 public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture postgres) : IClassFixture<FlightsFixture>
 {
-    private static readonly Dictionary<string, string> Hurried = new() { ["delay"] = "1", ["batch_size"] = "4" };
+    private static readonly Dictionary<string, string> FastArguments = new() { ["delay"] = "1", ["batch_size"] = "4" };
 
     private RunOptions Options =>
         new()
         {
             Workload = "flights",
             Uri = flights.Uri,
-            Arguments = Hurried,
+            Arguments = FastArguments,
             Connections = 5,
             Workers = 2,
             Launcher = new InProcessLauncher(),
@@ -94,7 +94,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task The_steps_change_what_they_are_named_for()
+    public async Task Each_step_changes_the_data_that_its_name_refers_to()
     {
         await using var connection = await flights.ConnectAsync();
         var before = await connection.ScalarAsync("select clock_timestamp()::text");
@@ -102,7 +102,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             Options with
             {
                 Iterations = 10,
-                Arguments = new Dictionary<string, string>(Hurried)
+                Arguments = new Dictionary<string, string>(FastArguments)
                 {
                     ["schedule_freq"] = "100",
                     ["status_freq"] = "100",
@@ -140,7 +140,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             Options with
             {
                 Iterations = 10,
-                Arguments = new Dictionary<string, string>(Hurried)
+                Arguments = new Dictionary<string, string>(FastArguments)
                 {
                     ["schedule_freq"] = "0",
                     ["generate_freq"] = "0",
@@ -156,7 +156,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task Connections_that_reach_their_age_are_opened_anew_and_that_is_no_loss()
+    public async Task Connections_that_reach_their_age_are_opened_again_and_that_is_no_loss()
     {
         var result = await RunAsync(
             Options with
@@ -191,7 +191,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             Options with
             {
                 Duration = TimeSpan.FromSeconds(3),
-                Grace = TimeSpan.FromSeconds(0.1),
+                GracePeriod = TimeSpan.FromSeconds(0.1),
             }
         );
 
@@ -246,8 +246,8 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     public async Task A_missing_table_is_reported_before_the_run_begins()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() =>
-            RunAsync(Options with { Uri = FlightsFixture.UriOf(postgres.Port, database), Iterations = 1 })
+        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
+            RunAsync(Options with { Uri = FlightsFixture.GetUri(postgres.Port, database), Iterations = 1 })
         );
 
         Assert.Equal(
@@ -260,7 +260,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     public async Task A_table_that_goes_missing_ends_the_run()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var uri = FlightsFixture.UriOf(postgres.Port, database);
+        var uri = FlightsFixture.GetUri(postgres.Port, database);
         await FlightsFixture.InitAsync(uri, 500);
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         DropAfterCycles drop = new(connection);
@@ -272,7 +272,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             drop,
             TestContext.Current.CancellationToken
         );
-        await drop.Done!;
+        await drop.Completion!;
 
         Assert.Contains(
             "relation \"flight_status\" does not exist (SQLSTATE 42P01)",
@@ -289,30 +289,30 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2))
         );
-        string? said;
+        string? output;
         try
         {
             var result = await RunAsync(
                 Options with
                 {
-                    Uri = FlightsFixture.UriOf(pooler.Port, flights.Database),
+                    Uri = FlightsFixture.GetUri(pooler.Port, flights.Database),
                     Connections = 8,
                     Iterations = 400,
                 }
             );
-            said = result.Partial;
+            output = result.Partial;
         }
-        catch (OutsideFailedException e)
+        catch (ExternalFailureException e)
         {
             // Where nothing was done at all before that, there is no result.
-            said = e.Message;
+            output = e.Message;
         }
 
-        Assert.Contains("--no-prepare", said ?? "", StringComparison.Ordinal);
+        Assert.Contains("--no-prepare", output ?? "", StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_console_says_how_long_clients_waited_for_a_server()
+    public async Task A_console_reports_how_long_clients_waited_for_a_server()
     {
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
@@ -320,8 +320,8 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         var result = await RunAsync(
             Options with
             {
-                Uri = FlightsFixture.UriOf(pooler.Port, flights.Database),
-                ConsoleUri = FlightsFixture.UriOf(pooler.Port, "pgbouncer", Users.Admin),
+                Uri = FlightsFixture.GetUri(pooler.Port, flights.Database),
+                ConsoleUri = FlightsFixture.GetUri(pooler.Port, "pgbouncer", Users.Admin),
                 Target = "managed",
                 Prepare = false,
                 Connections = 8,
@@ -336,10 +336,10 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task A_schedule_of_levels_gives_each_its_figures_and_their_sum()
+    public async Task A_schedule_of_levels_gives_each_its_stats_and_their_sum()
     {
         // Each level has to see each operation, however few cycles it has.
-        Dictionary<string, string> always = new(Hurried);
+        Dictionary<string, string> always = new(FastArguments);
         foreach (
             var step in (string[])["schedule", "status", "inventory", "price", "generate", "update", "lookup", "search"]
         )
@@ -376,11 +376,11 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         var result = await RunAsync(
             Options with
             {
-                Uri = FlightsFixture.UriOf(pooler.Port, flights.Database),
+                Uri = FlightsFixture.GetUri(pooler.Port, flights.Database),
                 Prepare = false,
                 Steps = [2, 8],
                 Duration = TimeSpan.FromSeconds(3),
-                OpenLimit = TimeSpan.FromSeconds(8),
+                OpenTimeout = TimeSpan.FromSeconds(8),
             }
         );
 
@@ -405,7 +405,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             release,
             TestContext.Current.CancellationToken
         );
-        await release.Done!;
+        await release.Completion!;
 
         // While two clients stood for a second, some fifty cycles became due, which they began late.
         Assert.True(result.Lag!.MaxMs > 500, $"{result.Lag}");
@@ -425,7 +425,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             {
                 Rate = 1000,
                 Duration = TimeSpan.FromSeconds(1),
-                Grace = TimeSpan.FromSeconds(0.1),
+                GracePeriod = TimeSpan.FromSeconds(0.1),
             }
         );
 
@@ -446,23 +446,23 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
 
     private sealed class Release(NpgsqlConnection connection) : IProgress<RunProgress>
     {
-        public Task? Done { get; private set; }
+        public Task? Completion { get; private set; }
 
         public void Report(RunProgress value)
         {
             if (value.Elapsed >= TimeSpan.FromSeconds(0.9))
-                Done ??= connection.ExecuteAsync("rollback");
+                Completion ??= connection.ExecuteAsync("rollback");
         }
     }
 
     private sealed class DropAfterCycles(NpgsqlConnection connection) : IProgress<RunProgress>
     {
-        public Task? Done { get; private set; }
+        public Task? Completion { get; private set; }
 
         public void Report(RunProgress value)
         {
             if (value.Cycles > 0)
-                Done ??= DropAsync();
+                Completion ??= DropAsync();
         }
 
         private async Task DropAsync()

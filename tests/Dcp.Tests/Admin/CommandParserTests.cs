@@ -20,8 +20,8 @@ public sealed class CommandParserTests
     [InlineData("SET logfile = ''", "SET", "logfile", "")]
     [InlineData("SET log_slow_statements = 0.2;", "SET", "log_slow_statements", "0.2")]
     [InlineData("SET query_timeout=-1", "SET", "query_timeout", "-1")]
-    public void A_command_is_taken_apart(string query, string word, string argument, string? value) =>
-        Assert.Equal(new CommandText(word, argument, value), CommandParser.Parse(query));
+    public void A_command_is_parsed(string query, string word, string argument, string? value) =>
+        Assert.Equal(new ParsedCommand(word, argument, value), CommandParser.Parse(query));
 
     [Theory]
     [InlineData("PAUSE app CLUSTER", true, "app", true)]
@@ -32,7 +32,7 @@ public sealed class CommandParserTests
     [InlineData("PAUSE \"cluster\" CLUSTER", true, "cluster", true)]
     [InlineData("PAUSE clusters", true, "clusters", false)]
     public void CLUSTER_as_the_last_word_means_all_nodes(string query, bool hasCluster, string argument, bool all) =>
-        Assert.Equal(new CommandText("PAUSE", argument, null, all), CommandParser.Parse(query, hasCluster));
+        Assert.Equal(new ParsedCommand("PAUSE", argument, null, all), CommandParser.Parse(query, hasCluster));
 
     [Theory]
     [InlineData("RECONNECT_CLIENTS", "", null, false)]
@@ -75,7 +75,7 @@ public sealed class CommandParserTests
             .Sample(text =>
             {
                 var quoted = text.Replace("\"", "\"\"", StringComparison.Ordinal);
-                Assert.Equal(new CommandText("PAUSE", text, null), CommandParser.Parse($"PAUSE \"{quoted}\" ;"));
+                Assert.Equal(new ParsedCommand("PAUSE", text, null), CommandParser.Parse($"PAUSE \"{quoted}\" ;"));
             });
 
     [Fact]

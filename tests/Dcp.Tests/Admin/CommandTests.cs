@@ -5,100 +5,103 @@ namespace Dcp.Tests.Admin;
 
 public sealed class CommandTests
 {
-    private static readonly TimeSpan s_moment = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_oneSecond = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public async Task Pause_answers_when_the_last_server_is_gone()
+    public async Task Pause_completes_when_the_last_server_is_closed()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var client = harness.Connect("a", "app");
         client.Query("BEGIN");
 
         Assert.Equal("", console.Query("PAUSE").Types);
-        Assert.Equal("", console.After(s_moment).Types);
+        Assert.Equal("", console.AdvanceAndRead(s_oneSecond).Types);
         client.Query("COMMIT");
-        Assert.Equal("PAUSE", console.After(s_moment).Tag);
-        Assert.True(pooling.Servers[0].Ended);
+        Assert.Equal("PAUSE", console.AdvanceAndRead(s_oneSecond).Tag);
+        Assert.True(harness.Servers[0].Ended);
 
         Assert.Equal("", client.Query("SELECT 1").Types);
         Assert.Equal("already suspended/paused", console.Query("PAUSE").Error!.Message);
         Assert.Equal(("no", "yes"), (console.Column("STATE", "value")[0], console.Column("STATE", "value")[1]));
         Assert.Equal("RESUME", console.Query("RESUME").Tag);
-        Assert.Equal("SELECT 1", client.After(s_moment).Tag);
+        Assert.Equal("SELECT 1", client.AdvanceAndRead(s_oneSecond).Tag);
         Assert.Equal("pooler is not paused/suspended", console.Query("RESUME").Error!.Message);
     }
 
     [Fact]
-    public async Task Pause_of_everything_holds_for_databases_that_come_later()
+    public async Task Pause_of_everything_applies_to_databases_that_come_later()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
         Assert.Equal("PAUSE", console.Query("PAUSE").Tag);
 
-        var client = pooling.Connect("a", "app");
-        Assert.Equal("", client.Welcome.Types);
-        Assert.Empty(pooling.Servers);
+        var client = harness.Connect("a", "app");
+        Assert.Equal("", client.LoginResponse.Types);
+        Assert.Empty(harness.Servers);
         Assert.Equal("RESUME", console.Query("RESUME").Tag);
-        Assert.EndsWith("Z", client.After(s_moment).Types, StringComparison.Ordinal);
+        Assert.EndsWith("Z", client.AdvanceAndRead(s_oneSecond).Types, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Pause_of_one_database_leaves_the_others()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var client = harness.Connect("a", "app");
 
         Assert.Equal("PAUSE", console.Query("PAUSE app").Tag);
         Assert.Equal("", client.Query("SELECT 1").Types);
         Assert.Equal(["1", "0", "0"], console.Column("DATABASES", "paused"));
-        Assert.Equal("SELECT 2", pooling.Connect("a", "list").Query("SELECT 2").Tag);
+        Assert.Equal("SELECT 2", harness.Connect("a", "list").Query("SELECT 2").Tag);
         Assert.Equal("database list is not paused", console.Query("RESUME list").Error!.Message);
         Assert.Equal("RESUME", console.Query("RESUME app").Tag);
-        Assert.Equal("SELECT 1", client.After(s_moment).Tag);
+        Assert.Equal("SELECT 1", client.AdvanceAndRead(s_oneSecond).Tag);
     }
 
     [Fact]
     public async Task A_console_that_disconnects_during_PAUSE_leaves_only_the_pause_behind()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect("a", "app");
         client.Query("BEGIN");
-        var console = pooling.Connect();
+        var console = harness.Connect();
         console.Query("PAUSE");
         console.Peer.Close();
-        pooling.Transport.Advance(s_moment);
+        harness.Transport.Advance(s_oneSecond);
 
-        Assert.Equal(1, pooling.Pooler.Host.Clients);
-        Assert.True(pooling.Pooler.Host.Pools.AllPaused);
+        Assert.Equal(1, harness.Pooler.Host.ClientCount);
+        Assert.True(harness.Pooler.Host.Pools.IsAllPaused);
     }
 
     [Fact]
     public async Task A_cancel_request_ends_the_pause_that_waits()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect("a", "app");
         client.Query("BEGIN");
-        var console = pooling.Connect();
-        var key = console.Welcome.Key;
+        var console = harness.Connect();
+        var key = console.LoginResponse.Key;
         console.Query("PAUSE");
 
-        pooling.Cancel(key);
+        harness.Cancel(key);
         Assert.Equal("57014", console.Read().Error!.SqlState);
         Assert.Equal("yes", console.Column("STATE", "value")[0]);
     }
 
     [Fact]
-    public async Task Resume_by_another_ends_the_pause_that_waits()
+    public async Task Resume_from_another_console_ends_a_pending_pause()
     {
-        await using var pooling = await Pooling.StartAsync();
-        pooling.Connect("a", "app").Query("BEGIN");
-        var console = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        harness.Connect("a", "app").Query("BEGIN");
+        var console = harness.Connect();
         console.Query("PAUSE app");
 
-        Assert.Equal("RESUME", pooling.Connect().Query("RESUME app").Tag);
-        Assert.Equal("resumed before all server connections were closed", console.After(s_moment).Error!.Message);
+        Assert.Equal("RESUME", harness.Connect().Query("RESUME app").Tag);
+        Assert.Equal(
+            "resumed before all server connections were closed",
+            console.AdvanceAndRead(s_oneSecond).Error!.Message
+        );
     }
 
     [Theory]
@@ -119,60 +122,60 @@ public sealed class CommandTests
     [InlineData("RECONNECT_CLIENTS app soon", "RECONNECT_CLIENTS expects a duration such as 90 or 5min, not 'soon'")]
     public async Task Errors_name_the_missing_object(string command, string message)
     {
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
 
-        Assert.Equal(message, pooling.Connect().Query(command).Error!.Message);
+        Assert.Equal(message, harness.Connect().Query(command).Error!.Message);
     }
 
     [Fact]
-    public async Task Disable_refuses_new_clients_and_keeps_the_others()
+    public async Task Disable_rejects_new_clients_and_keeps_the_others()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var client = harness.Connect("a", "app");
 
         Assert.Equal("DISABLE", console.Query("DISABLE app").Tag);
-        Assert.Equal("database \"app\" is disabled", pooling.Connect("b", "app").Welcome.Error!.Message);
+        Assert.Equal("database \"app\" is disabled", harness.Connect("b", "app").LoginResponse.Error!.Message);
         Assert.Equal("RECONNECT", console.Query("RECONNECT app").Tag);
         Assert.Equal("SELECT 1", client.Query("SELECT 1").Tag);
         Assert.Equal("ENABLE", console.Query("ENABLE app").Tag);
-        Assert.Equal("SELECT 1", pooling.Connect("b", "app").Query("SELECT 1").Tag);
+        Assert.Equal("SELECT 1", harness.Connect("b", "app").Query("SELECT 1").Tag);
     }
 
     [Fact]
     public async Task Reconnect_closes_servers_when_they_come_back_and_wait_close_waits_for_them()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var client = harness.Connect("a", "app");
         client.Query("BEGIN");
 
         Assert.Equal("RECONNECT", console.Query("RECONNECT").Tag);
         Assert.Equal(["1"], console.Column("SERVERS", "close_needed"));
         Assert.Equal("", console.Query("WAIT_CLOSE").Types);
         client.Query("COMMIT");
-        Assert.Equal("WAIT_CLOSE", console.After(s_moment).Tag);
-        Assert.True(pooling.Servers[0].Ended);
+        Assert.Equal("WAIT_CLOSE", console.AdvanceAndRead(s_oneSecond).Tag);
+        Assert.True(harness.Servers[0].Ended);
         Assert.Equal("SELECT 1", client.Query("SELECT 1").Tag);
-        Assert.Equal(2, pooling.Servers.Count);
+        Assert.Equal(2, harness.Servers.Count);
     }
 
     [Fact]
     public async Task Reconnect_clients_disconnects_the_clients_of_a_database_one_after_the_other()
     {
-        await using var pooling = await Pooling.StartAsync("max_client_conn = 100");
-        var console = pooling.Connect();
-        ConsoleClient[] clients = [.. Enumerable.Range(0, 20).Select(_ => pooling.Connect("a", "app"))];
-        var other = pooling.Connect("a", "list");
+        await using var harness = await PoolerHarness.StartAsync("max_client_conn = 100");
+        var console = harness.Connect();
+        ConsoleClient[] clients = [.. Enumerable.Range(0, 20).Select(_ => harness.Connect("a", "app"))];
+        var other = harness.Connect("a", "list");
 
         Assert.Equal("RECONNECT_CLIENTS 20", console.Query("RECONNECT_CLIENTS app 100").Tag);
-        pooling.Transport.Advance(50 * s_moment);
+        harness.Transport.Advance(50 * s_oneSecond);
         Assert.InRange(clients.Count(client => client.Peer.Ended), 8, 12);
-        var later = pooling.Connect("a", "app");
-        pooling.Transport.Advance(51 * s_moment);
+        var later = harness.Connect("a", "app");
+        harness.Transport.Advance(51 * s_oneSecond);
 
         Assert.All(clients, client =>
-            Assert.Equal(("FATAL", "57P01", "RECONNECT_CLIENTS: connect again"), Fatal(client.Read().Error!))
+            Assert.Equal(("FATAL", "57P01", "RECONNECT_CLIENTS: connect again"), GetErrorParts(client.Read().Error!))
         );
         Assert.Equal("SELECT 1", later.Query("SELECT 1").Tag);
         Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
@@ -180,32 +183,32 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task Kill_throws_everybody_out_and_pauses()
+    public async Task Kill_disconnects_all_clients_and_pauses()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var busy = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var busy = harness.Connect("a", "app");
         busy.Query("BEGIN");
-        var other = pooling.Connect("a", "list");
+        var other = harness.Connect("a", "list");
 
         Assert.Equal("KILL", console.Query("KILL app").Tag);
-        Assert.Equal(("FATAL", "57P01", "admin forced disconnect"), Fatal(busy.Read().Error!));
+        Assert.Equal(("FATAL", "57P01", "admin forced disconnect"), GetErrorParts(busy.Read().Error!));
         Assert.True(busy.Peer.Ended);
-        Assert.True(pooling.Servers[0].Ended || pooling.Servers[0].Error != 0);
+        Assert.True(harness.Servers[0].Ended || harness.Servers[0].Error != 0);
         Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
-        var later = pooling.Connect("b", "app");
+        var later = harness.Connect("b", "app");
         Assert.Equal("", later.Query("SELECT 1").Types);
         Assert.Equal("RESUME", console.Query("RESUME app").Tag);
-        Assert.Equal("SELECT 1", later.After(s_moment).Tag);
+        Assert.Equal("SELECT 1", later.AdvanceAndRead(s_oneSecond).Tag);
     }
 
     [Fact]
-    public async Task Kill_client_throws_one_out()
+    public async Task Kill_client_disconnects_one_client()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var one = pooling.Connect("a", "app");
-        var other = pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var one = harness.Connect("a", "app");
+        var other = harness.Connect("b", "app");
         var id = console.Query("SHOW CLIENTS").Rows.Single(row => row[1] == "a")[^2];
 
         Assert.Equal("KILL_CLIENT", console.Query($"KILL_CLIENT {id}").Tag);
@@ -220,27 +223,27 @@ public sealed class CommandTests
         var file = Path.Combine(Path.GetTempPath(), $"dcp-reload-{Guid.NewGuid():N}.ini");
         try
         {
-            await using var pooling = await Pooling.StartAsync(file: file);
-            var console = pooling.Connect();
+            await using var harness = await PoolerHarness.StartAsync(file: file);
+            var console = harness.Connect();
             await File.WriteAllTextAsync(
                 file,
-                $"{Pooling.Settings}\nmax_client_conn = 7\nlisten_port = 9999",
+                $"{PoolerHarness.Settings}\nmax_client_conn = 7\nlisten_port = 9999",
                 TestContext.Current.CancellationToken
             );
             Assert.Equal("RELOAD", console.Query("RELOAD").Tag);
-            Assert.Equal(7, pooling.Pooler.Host.Settings.MaxClientConn);
-            Assert.Equal(6432, pooling.Pooler.Host.Settings.ListenPort);
+            Assert.Equal(7, harness.Pooler.Host.Settings.MaxClientConn);
+            Assert.Equal(6432, harness.Pooler.Host.Settings.ListenPort);
 
             await File.WriteAllTextAsync(
                 file,
-                $"{Pooling.Settings}\nmax_client_conn = lots",
+                $"{PoolerHarness.Settings}\nmax_client_conn = lots",
                 TestContext.Current.CancellationToken
             );
             Assert.Equal(
                 ("ERROR", "F0000", "RELOAD failed, see logs for additional details"),
-                Fatal(console.Query("RELOAD").Error!)
+                GetErrorParts(console.Query("RELOAD").Error!)
             );
-            Assert.Equal(7, pooling.Pooler.Host.Settings.MaxClientConn);
+            Assert.Equal(7, harness.Pooler.Host.Settings.MaxClientConn);
         }
         finally
         {
@@ -252,59 +255,60 @@ public sealed class CommandTests
     public async Task Reload_reads_the_file_that_SET_conffile_names()
     {
         using TempFolder folder = new();
-        var other = folder.Write("other.ini", $"{Pooling.Settings}\nmax_client_conn = 7\n");
-        await using var pooling = await Pooling.StartAsync(file: folder.Write("dcp.ini", Pooling.Settings));
-        var console = pooling.Connect();
+        var other = folder.Write("other.ini", $"{PoolerHarness.Settings}\nmax_client_conn = 7\n");
+        await using var harness = await PoolerHarness.StartAsync(file: folder.Write("dcp.ini", PoolerHarness.Settings));
+        var console = harness.Connect();
 
         Assert.Null(console.Query($"SET conffile = '{other}'").Error);
         Assert.Equal("RELOAD", console.Query("RELOAD").Tag);
 
-        Assert.Equal(7, pooling.Pooler.Host.Settings.MaxClientConn);
+        Assert.Equal(7, harness.Pooler.Host.Settings.MaxClientConn);
     }
 
     [Fact]
     public async Task After_a_takeover_that_has_no_socket_another_process_may_try()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var control = pooling.Pooler;
+        await using var harness = await PoolerHarness.StartAsync();
+        var control = harness.Pooler;
 
-        Assert.True(control.BeginDeparture());
-        Assert.False(control.BeginDeparture());
-        control.Depart(-1);
-        Assert.True(control.BeginDeparture());
+        Assert.True(control.TryBeginHandover());
+        Assert.False(control.TryBeginHandover());
+        control.HandOver(-1);
+        Assert.True(control.TryBeginHandover());
     }
 
     [Fact]
-    public async Task Shutdown_gives_no_answer()
+    public async Task Shutdown_gives_no_response()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
 
         Assert.Equal("", console.Query("SHUTDOWN").Types);
         Assert.True(console.Peer.Ended);
-        pooling.Transport.Advance(s_moment);
-        Assert.True(pooling.Pooler.Ended.IsCompleted);
+        harness.Transport.Advance(s_oneSecond);
+        Assert.True(harness.Pooler.Ended.IsCompleted);
     }
 
     [Theory]
     [InlineData("WAIT_FOR_CLIENTS")]
     [InlineData("wait_for_servers")]
-    public async Task Shutdown_that_waits_answers_and_lets_the_console_watch(string how)
+    public async Task Shutdown_that_waits_answers_and_lets_the_console_watch(string mode)
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var client = harness.Connect("a", "app");
         client.Query("BEGIN");
 
-        Assert.Equal("SHUTDOWN", console.Query($"SHUTDOWN {how}").Tag);
+        Assert.Equal("SHUTDOWN", console.Query($"SHUTDOWN {mode}").Tag);
         Assert.Equal("pooler is shutting down", console.Query("RESUME").Error!.Message);
-        Assert.False(pooling.Pooler.Ended.IsCompleted);
+        Assert.False(harness.Pooler.Ended.IsCompleted);
         client.Query("COMMIT");
         client.Peer.Close();
         Assert.Equal("SHOW", console.Query("SHOW CLIENTS").Tag);
-        pooling.Transport.Advance(s_moment);
-        Assert.True(pooling.Pooler.Ended.IsCompleted);
+        harness.Transport.Advance(s_oneSecond);
+        Assert.True(harness.Pooler.Ended.IsCompleted);
     }
 
-    private static (string, string, string) Fatal(ErrorFields error) => (error.Severity, error.SqlState, error.Message);
+    private static (string, string, string) GetErrorParts(ErrorFields error) =>
+        (error.Severity, error.SqlState, error.Message);
 }

@@ -5,12 +5,12 @@ using Dcp.Wire;
 namespace Dcp.Tests.Admin;
 
 /// <summary>A client in a test: sends, and reads what came in whole messages.</summary>
-internal sealed class ConsoleClient(Pooling pooling, MemoryPeer peer)
+internal sealed class ConsoleClient(PoolerHarness harness, MemoryPeer peer)
 {
     internal MemoryPeer Peer => peer;
 
     /// <summary>The pooler's messages before the first query.</summary>
-    internal ConsoleReply Welcome { get; private set; } = ConsoleReply.Empty;
+    internal ConsoleReply LoginResponse { get; private set; } = ConsoleReply.Empty;
 
     internal void Start(string user, string database, params (string Name, string Value)[] parameters)
     {
@@ -25,10 +25,10 @@ internal sealed class ConsoleClient(Pooling pooling, MemoryPeer peer)
                 ]
             )
         );
-        Welcome = Read();
+        LoginResponse = Read();
     }
 
-    /// <summary>Sends a query and reads the answer, or as much of it as comes without time passing.</summary>
+    /// <summary>Sends a query and reads the response, or as much of it as comes without time passing.</summary>
     internal ConsoleReply Query(string sql)
     {
         Send(output => FrontendMessages.WriteQuery(output, sql));
@@ -45,9 +45,9 @@ internal sealed class ConsoleClient(Pooling pooling, MemoryPeer peer)
     internal ConsoleReply Read() => ConsoleReply.Parse(peer.ReadAll());
 
     /// <summary>Lets time pass, and reads what came.</summary>
-    internal ConsoleReply After(TimeSpan time)
+    internal ConsoleReply AdvanceAndRead(TimeSpan time)
     {
-        pooling.Transport.Advance(time);
+        harness.Transport.Advance(time);
         return Read();
     }
 
@@ -55,9 +55,9 @@ internal sealed class ConsoleClient(Pooling pooling, MemoryPeer peer)
     internal string?[] Column(string show, string column)
     {
         var reply = Query($"SHOW {show}");
-        var at = Array.IndexOf(reply.ColumnNames, column);
-        Assert.True(at >= 0, $"SHOW {show} has no column {column}: {string.Join(' ', reply.Columns)}");
-        return [.. reply.Rows.Select(row => row[at])];
+        var position = Array.IndexOf(reply.ColumnNames, column);
+        Assert.True(position >= 0, $"SHOW {show} has no column {column}: {string.Join(' ', reply.Columns)}");
+        return [.. reply.Rows.Select(row => row[position])];
     }
 
     internal static string Text(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);

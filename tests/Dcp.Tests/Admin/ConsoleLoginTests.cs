@@ -7,18 +7,18 @@ namespace Dcp.Tests.Admin;
 public sealed class ConsoleLoginTests
 {
     [Fact]
-    public async Task A_missing_socket_raises_the_question_whether_dcp_runs()
+    public async Task A_missing_socket_suggests_that_dcp_is_not_running()
     {
         var socket = Path.Combine(Path.GetTempPath(), $"{Guid.NewGuid():N}.sock");
         SimpleQuerySettings settings = new(
-            SimpleQuerySettings.SocketOf(socket),
+            SimpleQuerySettings.CreateUnixEndPoint(socket),
             "pgbouncer",
             "pgbouncer",
             null,
             "test"
         );
 
-        var failure = await Assert.ThrowsAsync<OutsideFailedException>(() =>
+        var failure = await Assert.ThrowsAsync<ExternalFailureException>(() =>
             ConsoleLogin.ConnectAsync(settings, TestContext.Current.CancellationToken)
         );
 

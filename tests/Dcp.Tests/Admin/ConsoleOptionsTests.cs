@@ -19,7 +19,7 @@ public sealed class ConsoleOptionsTests : IDisposable
     [InlineData("auth_file = no-such-file.txt")]
     [InlineData("auth_type = hba\nauth_hba_file = hba.conf")]
     [InlineData("client_tls_sslmode = require\nclient_tls_cert_file = server.crt\nclient_tls_key_file = server.key")]
-    public void Files_that_the_file_names_are_none_of_its_business(string settings)
+    public void Files_that_the_configuration_refers_to_are_not_needed(string settings)
     {
         _folder.Write("userlist.txt", "\"app\" \"secret\"\n");
         var file = _folder.Write(
@@ -27,7 +27,7 @@ public sealed class ConsoleOptionsTests : IDisposable
             $"[databases]\na = host=x\n[pgbouncer]\nlisten_port = 7000\nunix_socket_dir = /run/dcp\n{settings}\n"
         );
 
-        Assert.Equal("/run/dcp/.s.PGSQL.7000", Read(file).Shown);
+        Assert.Equal("/run/dcp/.s.PGSQL.7000", Read(file).DisplayName);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ConsoleOptionsTests : IDisposable
         _folder.Write("local.ini", "[pgbouncer]\nlisten_port = 7001\n");
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nunix_socket_dir = @dcp\n%include local.ini\n");
 
-        Assert.Equal("@dcp/.s.PGSQL.7001", Read(file).Shown);
+        Assert.Equal("@dcp/.s.PGSQL.7001", Read(file).DisplayName);
     }
 
     [Fact]
@@ -46,9 +46,9 @@ public sealed class ConsoleOptionsTests : IDisposable
         _folder.Write("run/.s.PGSQL.7002", "");
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nunix_socket_dir = run\nlisten_port = 7002\n");
 
-        Assert.Equal(_folder["run/.s.PGSQL.7002"], Read(file).Shown);
+        Assert.Equal(_folder["run/.s.PGSQL.7002"], Read(file).DisplayName);
         File.Delete(_folder["run/.s.PGSQL.7002"]);
-        Assert.Equal(Path.GetFullPath("run/.s.PGSQL.7002"), Read(file).Shown);
+        Assert.Equal(Path.GetFullPath("run/.s.PGSQL.7002"), Read(file).DisplayName);
     }
 
     [Theory]

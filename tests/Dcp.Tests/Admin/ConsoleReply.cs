@@ -3,7 +3,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Admin;
 
-/// <summary>The messages of an answer, taken apart.</summary>
+/// <summary>The messages of a response, taken apart.</summary>
 internal sealed class ConsoleReply
 {
     internal static readonly ConsoleReply Empty = new();
@@ -38,7 +38,7 @@ internal sealed class ConsoleReply
         while (assembler.Next(rest, out var consumed, out var type, out var body) == AssembleResult.Message)
         {
             reply.Types += (char)type;
-            reply.Take((BackendCode)type, body);
+            reply.HandleMessage((BackendCode)type, body);
             rest = rest[consumed..];
         }
 
@@ -46,7 +46,7 @@ internal sealed class ConsoleReply
         return reply;
     }
 
-    private void Take(BackendCode code, ReadOnlySpan<byte> body)
+    private void HandleMessage(BackendCode code, ReadOnlySpan<byte> body)
     {
         switch (code)
         {
@@ -54,7 +54,7 @@ internal sealed class ConsoleReply
                 Assert.True(RowDescriptionMessage.TryParse(body, out var description));
                 List<string> columns = [];
                 foreach (var field in description)
-                    columns.Add(field.Name + Suffix(field.TypeOid));
+                    columns.Add(field.Name + GetTypeSuffix(field.TypeOid));
                 Columns = [.. columns];
                 break;
             case BackendCode.DataRow:
@@ -86,7 +86,7 @@ internal sealed class ConsoleReply
         }
     }
 
-    private static string Suffix(int oid) =>
+    private static string GetTypeSuffix(int oid) =>
         oid switch
         {
             23 => ":i",

@@ -7,10 +7,10 @@ namespace Dcp.Tests.Admin;
 public sealed class ConsoleSessionTests
 {
     [Fact]
-    public async Task The_welcome_has_the_parameters_that_drivers_need()
+    public async Task The_login_response_has_the_parameters_that_drivers_need()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var welcome = pooling.Connect().Welcome;
+        await using var harness = await PoolerHarness.StartAsync();
+        var welcome = harness.Connect().LoginResponse;
 
         Assert.Equal("RSSSSSSSKZ", welcome.Types);
         Assert.Matches(@"^\d+\.\d+\.\d+/bouncer$", welcome.Parameters["server_version"]);
@@ -26,12 +26,12 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task The_version_of_the_welcome_is_the_one_that_is_shown()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect();
 
         var version = Assert.Single(client.Column("VERSION", "version"));
         Assert.Matches(
-            $@"^PgBouncer {Regex.Escape(client.Welcome.Parameters["server_version"].Split('/')[0])} \. dcp \d+\.\d+\.\d+$",
+            $@"^PgBouncer {Regex.Escape(client.LoginResponse.Parameters["server_version"].Split('/')[0])} \. dcp \d+\.\d+\.\d+$",
             version
         );
     }
@@ -41,19 +41,19 @@ public sealed class ConsoleSessionTests
     [InlineData("pgwatch2", @"\d+\.+\d+", @"^1\.\d+$")]
     [InlineData("words", @"(?<=^PgBouncer )\S+", @"^1\.\d+\.\d+$")]
     [InlineData("pgbouncer_fdw, which wants a number between dots", @"(?<=^\D*\d+\.\d+\.)[^.]+", @"^\d+ *$")]
-    public async Task Monitoring_finds_the_version_of_PgBouncer(string who, string pattern, string expected)
+    public async Task Monitoring_finds_the_version_of_PgBouncer(string tool, string pattern, string expected)
     {
-        await using var pooling = await Pooling.StartAsync();
-        var version = Assert.Single(pooling.Connect().Column("VERSION", "version"));
+        await using var harness = await PoolerHarness.StartAsync();
+        var version = Assert.Single(harness.Connect().Column("VERSION", "version"));
 
-        Assert.True(Regex.IsMatch(Regex.Match(version!, pattern).Value, expected), $"{who}: {version}");
+        Assert.True(Regex.IsMatch(Regex.Match(version!, pattern).Value, expected), $"{tool}: {version}");
     }
 
     [Fact]
     public async Task An_error_leaves_the_session_usable()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect();
 
         var reply = client.Query("SELECT * FROM t");
         Assert.Equal("EZ", reply.Types);
@@ -72,24 +72,24 @@ public sealed class ConsoleSessionTests
     [InlineData("")]
     public async Task An_unknown_command_is_quoted_back(string query)
     {
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
 
-        Assert.Equal($"invalid command '{query}', use SHOW HELP;", pooling.Connect().Query(query).Error!.Message);
+        Assert.Equal($"invalid command '{query}', use SHOW HELP;", harness.Connect().Query(query).Error!.Message);
     }
 
     [Fact]
-    public async Task Select_shows()
+    public async Task SELECT_works_like_SHOW()
     {
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
 
-        Assert.Equal(["version"], pooling.Connect().Query("SELECT version").Columns);
+        Assert.Equal(["version"], harness.Connect().Query("SELECT version").Columns);
     }
 
     [Fact]
-    public async Task The_extended_protocol_is_refused_with_an_error_and_the_end()
+    public async Task The_extended_protocol_gets_an_error_and_a_disconnect()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect();
 
         client.Send(output => FrontendMessages.WriteParse(output, "", "SHOW POOLS"));
         var reply = client.Read();
@@ -101,8 +101,8 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task A_message_of_any_length_is_not_waited_for()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect();
 
         client.Peer.Write([(byte)'Q', 0x3F, 0xFF, 0xFF, 0xFF, (byte)'x']);
         Assert.Equal("08P01", client.Read().Error!.SqlState);
@@ -110,10 +110,10 @@ public sealed class ConsoleSessionTests
     }
 
     [Fact]
-    public async Task Queries_sent_together_are_answered_in_order()
+    public async Task Pipelined_queries_are_answered_in_order()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect();
 
         client.Send(output =>
         {
@@ -124,17 +124,17 @@ public sealed class ConsoleSessionTests
         });
         Assert.Equal("TDCZEZTDCZ", client.Read().Types);
         Assert.True(client.Peer.Ended);
-        Assert.Equal(0, pooling.Pooler.Host.Clients);
+        Assert.Equal(0, harness.Pooler.Host.ClientCount);
     }
 
     [Fact]
-    public async Task Answers_do_not_depend_on_how_the_bytes_arrive()
+    public async Task Responses_do_not_depend_on_how_the_bytes_arrive()
     {
         for (var seed = 1; seed <= 50; seed++)
         {
-            await using var pooling = await Pooling.StartAsync(reactors: 2, seed: seed);
-            var client = pooling.Connect();
-            pooling.Connect("a", "app");
+            await using var harness = await PoolerHarness.StartAsync(reactors: 2, seed: seed);
+            var client = harness.Connect();
+            harness.Connect("a", "app");
 
             Assert.Equal("TDDCZ", client.Query("SHOW POOLS").Types);
             Assert.Equal("TDDCZ", client.Query("SHOW CLIENTS").Types);
@@ -146,8 +146,8 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task A_read_only_user_can_change_nothing()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect("watcher");
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect("watcher");
 
         foreach (
             var command in new[]
@@ -173,10 +173,10 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task The_process_own_user_is_admin_over_the_unix_socket()
     {
-        await using var pooling = await Pooling.StartAsync();
-        pooling.Transport.Credentials = (ProcessOwner.UserId, 99);
+        await using var harness = await PoolerHarness.StartAsync();
+        harness.Transport.Credentials = (ProcessOwner.UserId, 99);
 
-        var client = pooling.Connect("pgbouncer", unix: true);
+        var client = harness.Connect("pgbouncer", unix: true);
         Assert.Equal("RECONNECT", client.Query("RECONNECT").Tag);
         var row = client.Query("SHOW CLIENTS");
         Assert.Equal(("unix", "6432", "99"), (row[0, "addr"], row[0, "port"], row[0, "remote_pid"]));
@@ -185,17 +185,17 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task Another_user_of_the_system_is_no_admin()
     {
-        await using var pooling = await Pooling.StartAsync();
-        pooling.Transport.Credentials = (ProcessOwner.UserId + 1, 99);
+        await using var harness = await PoolerHarness.StartAsync();
+        harness.Transport.Credentials = (ProcessOwner.UserId + 1, 99);
 
-        Assert.Equal("admin access needed", pooling.Connect("pgbouncer", unix: true).Query("RECONNECT").Error!.Message);
+        Assert.Equal("admin access needed", harness.Connect("pgbouncer", unix: true).Query("RECONNECT").Error!.Message);
     }
 
     [Fact]
     public async Task SET_by_a_driver_is_ignored_with_a_notice()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect("watcher");
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect("watcher");
 
         var reply = client.Query("SET client_encoding TO 'LATIN1'");
         Assert.Equal(("NCZ", "SET ignored", "SET"), (reply.Types, reply.Notice!.Message, reply.Tag));
@@ -205,8 +205,8 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task Help_is_a_notice()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var reply = pooling.Connect("watcher").Query("SHOW HELP");
+        await using var harness = await PoolerHarness.StartAsync();
+        var reply = harness.Connect("watcher").Query("SHOW HELP");
 
         Assert.Equal(("NCZ", "Console usage", "SHOW"), (reply.Types, reply.Notice!.Message, reply.Tag));
         Assert.Contains("\tSHOW HELP|CONFIG", reply.Notice.Detail, StringComparison.Ordinal);
@@ -215,8 +215,8 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task A_suspended_pooler_is_resumed_once()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var client = harness.Connect();
 
         Assert.Null(client.Query("SUSPEND").Error);
         Assert.Equal("already suspended/paused", client.Query("PAUSE").Error!.Message);
@@ -227,10 +227,10 @@ public sealed class ConsoleSessionTests
     [Fact]
     public async Task The_login_timeout_ends_with_the_welcome()
     {
-        await using var pooling = await Pooling.StartAsync("client_login_timeout = 1");
-        var client = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync("client_login_timeout = 1");
+        var client = harness.Connect();
 
-        Assert.Equal("", client.After(TimeSpan.FromMinutes(5)).Types);
+        Assert.Equal("", client.AdvanceAndRead(TimeSpan.FromMinutes(5)).Types);
         Assert.Equal("SHOW", client.Query("SHOW VERSION").Tag);
     }
 }

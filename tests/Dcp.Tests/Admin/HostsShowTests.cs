@@ -5,9 +5,9 @@ public sealed class HostsShowTests
     [Fact]
     public async Task Hosts_shows_what_each_database_has_of_a_limited_server()
     {
-        await using var pooling = await Pooling.StartAsync("max_host_connections = 9");
-        var console = pooling.Connect();
-        Assert.Equal("SELECT 1", pooling.Connect("a", "app").Query("SELECT 1").Tag);
+        await using var harness = await PoolerHarness.StartAsync("max_host_connections = 9");
+        var console = harness.Connect();
+        Assert.Equal("SELECT 1", harness.Connect("a", "app").Query("SELECT 1").Tag);
 
         var reply = console.Query("SHOW HOSTS");
 
@@ -18,8 +18,8 @@ public sealed class HostsShowTests
     [Fact]
     public async Task Without_a_limit_hosts_is_empty()
     {
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
 
-        Assert.Empty(pooling.Connect().Query("SHOW HOSTS").Rows);
+        Assert.Empty(harness.Connect().Query("SHOW HOSTS").Rows);
     }
 }

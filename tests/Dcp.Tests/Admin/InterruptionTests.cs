@@ -13,36 +13,36 @@ public sealed class InterruptionTests
     {
         using Interruption interruption = new(_time);
 
-        Assert.True(GoesOnAfter(interruption, PosixSignal.SIGINT, 2));
-        Assert.True(interruption.Happened);
+        Assert.True(ContinuesAfter(interruption, PosixSignal.SIGINT, 2));
+        Assert.True(interruption.IsInterrupted);
         Assert.Equal(130, interruption.ExitCode);
     }
 
     [Fact]
-    public void Its_echo_changes_nothing()
+    public void A_duplicate_of_the_first_signal_changes_nothing()
     {
         using Interruption interruption = new(_time);
-        GoesOnAfter(interruption, PosixSignal.SIGINT, 2);
-        _time.Advance(Interruption.Echo.TotalSeconds / 2);
+        ContinuesAfter(interruption, PosixSignal.SIGINT, 2);
+        _time.Advance(Interruption.DuplicateWindow.TotalSeconds / 2);
 
-        Assert.True(GoesOnAfter(interruption, PosixSignal.SIGHUP, 1));
+        Assert.True(ContinuesAfter(interruption, PosixSignal.SIGHUP, 1));
         Assert.Equal(130, interruption.ExitCode);
     }
 
     [Fact]
-    public void A_second_one_ends_the_program()
+    public void A_second_signal_ends_the_program()
     {
         using Interruption interruption = new(_time);
-        GoesOnAfter(interruption, PosixSignal.SIGTERM, 15);
-        _time.Advance(Interruption.Echo.TotalSeconds);
+        ContinuesAfter(interruption, PosixSignal.SIGTERM, 15);
+        _time.Advance(Interruption.DuplicateWindow.TotalSeconds);
 
-        Assert.False(GoesOnAfter(interruption, PosixSignal.SIGTERM, 15));
+        Assert.False(ContinuesAfter(interruption, PosixSignal.SIGTERM, 15));
     }
 
-    private static bool GoesOnAfter(Interruption interruption, PosixSignal signal, int number)
+    private static bool ContinuesAfter(Interruption interruption, PosixSignal signal, int number)
     {
         PosixSignalContext context = new(signal);
-        interruption.Interrupt(context, number);
+        interruption.OnSignal(context, number);
         return context.Cancel;
     }
 }

@@ -5,13 +5,13 @@ public sealed class LatencyShowTests
     [Fact]
     public async Task Wait_and_query_are_separate_and_add_up_to_the_total()
     {
-        await using var pooling = await Pooling.StartAsync("default_pool_size = 1");
-        var console = pooling.Connect();
-        var first = pooling.Connect("a", "app");
-        var second = pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync("default_pool_size = 1");
+        var console = harness.Connect();
+        var first = harness.Connect("a", "app");
+        var second = harness.Connect("b", "app");
         first.Query("BEGIN");
         second.Query("SELECT 1");
-        pooling.Transport.Advance(TimeSpan.FromSeconds(2));
+        harness.Transport.Advance(TimeSpan.FromSeconds(2));
         first.Query("COMMIT");
 
         var rows = console
@@ -37,10 +37,10 @@ public sealed class LatencyShowTests
     [Fact]
     public async Task Every_close_has_its_reason_counted()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        pooling.Connect("a", "app").Peer.Close();
-        pooling.Connect("a", "nowhere");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        harness.Connect("a", "app").Peer.Close();
+        harness.Connect("a", "nowhere");
 
         var closes = console.Query("SHOW CLOSES").Rows;
         Assert.Contains(closes, row =>

@@ -108,13 +108,13 @@ public sealed class ShowColumnsTests
             + "avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n"
     )]
     [InlineData("DCP_POOLS", Pools + " pool_size:i")]
-    public Task In_PgBouncers_place_there_are_its_columns_and_no_more(string show, string columns) =>
+    public Task In_PgBouncer_mode_only_its_columns_are_shown(string show, string columns) =>
         AssertColumnsAsync("console_columns = pgbouncer", show, columns);
 
     private static async Task AssertColumnsAsync(string settings, string show, string columns)
     {
-        await using var pooling = await Pooling.StartAsync($"track_statements = 1\n{settings}");
-        var reply = pooling.Connect("watcher").Query($"show {show.ToLowerInvariant()};");
+        await using var harness = await PoolerHarness.StartAsync($"track_statements = 1\n{settings}");
+        var reply = harness.Connect("watcher").Query($"show {show.ToLowerInvariant()};");
 
         Assert.Equal(columns, string.Join(' ', reply.Columns));
         Assert.Equal("SHOW", reply.Tag);
@@ -125,10 +125,10 @@ public sealed class ShowColumnsTests
     [Theory]
     [InlineData("dcp")]
     [InlineData("pgbouncer")]
-    public async Task Totals_has_a_row_for_each_figure(string whose)
+    public async Task Totals_has_a_row_for_each_metric(string columnSet)
     {
-        await using var pooling = await Pooling.StartAsync($"console_columns = {whose}");
-        string[] figures =
+        await using var harness = await PoolerHarness.StartAsync($"console_columns = {columnSet}");
+        string[] stats =
         [
             "server_assignment_count",
             "xact_count",
@@ -145,15 +145,15 @@ public sealed class ShowColumnsTests
         ];
 
         Assert.Equal(
-            figures.Select(figure => $"total_{figure}").Concat(figures.Select(figure => $"avg_{figure}")),
-            pooling.Connect().Column("TOTALS", "name")
+            stats.Select(stat => $"total_{stat}").Concat(stats.Select(stat => $"avg_{stat}")),
+            harness.Connect().Column("TOTALS", "name")
         );
     }
 
     [Fact]
     public async Task Lists_has_a_row_for_each_list()
     {
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
 
         Assert.Equal(
             [
@@ -172,7 +172,7 @@ public sealed class ShowColumnsTests
                 "dns_queries",
                 "dns_pending",
             ],
-            pooling.Connect().Column("LISTS", "list")
+            harness.Connect().Column("LISTS", "list")
         );
     }
 }

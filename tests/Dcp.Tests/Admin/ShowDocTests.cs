@@ -1,6 +1,6 @@
 using Dcp.Server.Admin.Shows;
-using Dcp.Server.Metrics;
-using Dcp.Tests.Tidy;
+using Dcp.Server.Telemetry;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Admin;
 
@@ -10,10 +10,17 @@ public sealed class ShowDocTests
     private const string Page = "docs/show.md";
 
     /// <summary>Tables that a sentence explains, most by the columns of another one.</summary>
-    private static readonly string[] s_plain = ["SERVERS", "ACTIVE_SOCKETS", "DCP_POOLS", "DCP_CLIENTS", "LISTS"];
+    private static readonly string[] s_withoutColumnTable =
+    [
+        "SERVERS",
+        "ACTIVE_SOCKETS",
+        "DCP_POOLS",
+        "DCP_CLIENTS",
+        "LISTS",
+    ];
 
     /// <summary>Columns with which many tables begin; the page explains them with the first one.</summary>
-    private static readonly (string, string)[] s_usual =
+    private static readonly (string, string)[] s_common =
     [
         ("database", "database entry"),
         ("user", "user that logs in to the database"),
@@ -22,7 +29,9 @@ public sealed class ShowDocTests
     public static TheoryData<string> Names =>
         new(
             ShowTable
-                .All.Where(show => show.Meanings.Any(meaning => meaning.Length > 0) && !s_plain.Contains(show.Name))
+                .All.Where(show =>
+                    show.Descriptions.Any(meaning => meaning.Length > 0) && !s_withoutColumnTable.Contains(show.Name)
+                )
                 .Select(show => show.Name)
         );
 
@@ -30,34 +39,34 @@ public sealed class ShowDocTests
     [MemberData(nameof(Names))]
     public void The_page_has_every_column_with_its_meaning(string name)
     {
-        var show = ShowTable.Find(name, asPeer: false)!;
-        string[] known = name == "SOCKETS" ? [.. SocketColumns.Usual.Select(NameOf)] : [];
+        var show = ShowTable.Find(name, asPgBouncer: false)!;
+        string[] known = name == "SOCKETS" ? [.. SocketColumns.Standard.Select(GetName)] : [];
         GeneratedPart.Check(
             Page,
             name,
             GeneratedPart.Table(
                 "column | meaning",
-                from column in show.Columns.Zip(show.Meanings)
+                from column in show.Columns.Zip(show.Descriptions)
                 where !known.Contains(column.First.Name) && column.Second != "always 0"
-                where name == "POOLS" || !s_usual.Contains((column.First.Name, column.Second))
+                where name == "POOLS" || !s_common.Contains((column.First.Name, column.Second))
                 select $"`{column.First.Name}` | {column.Second}"
             )
         );
     }
 
     [Fact]
-    public void Every_SHOW_and_every_figure_is_on_the_page()
+    public void Every_SHOW_and_every_metric_is_on_the_page()
     {
         HashSet<string> words = [.. Repository.Read(Page).Split([' ', '\n', '`', ',', '.'])];
         Repository.AssertNone(
             ShowTable
                 .All.Select(show => show.Name)
-                .Concat(StatsFigures.Names)
-                .Concat(StatsFigures.MoreNames)
-                .Concat(ShowTable.Find("TARGETS", asPeer: false)!.Columns.Select(column => column.Name))
+                .Concat(StatsValues.Names)
+                .Concat(StatsValues.ExtraNames)
+                .Concat(ShowTable.Find("TARGETS", asPgBouncer: false)!.Columns.Select(column => column.Name))
                 .Where(name => !words.Contains(name))
         );
     }
 
-    private static string NameOf(string column) => column.Split(':', ' ')[0];
+    private static string GetName(string column) => column.Split(':', ' ')[0];
 }

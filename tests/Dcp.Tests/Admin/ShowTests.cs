@@ -5,10 +5,10 @@ public sealed class ShowTests
     [Fact]
     public async Task Pools_counts_clients_and_servers()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var busy = pooling.Connect("a", "app");
-        pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var busy = harness.Connect("a", "app");
+        harness.Connect("b", "app");
         Assert.Equal("BEGIN", busy.Query("BEGIN").Tag);
 
         var pools = console.Query("SHOW POOLS");
@@ -47,13 +47,13 @@ public sealed class ShowTests
     [Fact]
     public async Task SHOW_POOLS_has_the_wait_of_the_first_client()
     {
-        await using var pooling = await Pooling.StartAsync("default_pool_size = 1");
-        var console = pooling.Connect();
-        var first = pooling.Connect("a", "app");
-        var second = pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync("default_pool_size = 1");
+        var console = harness.Connect();
+        var first = harness.Connect("a", "app");
+        var second = harness.Connect("b", "app");
         first.Query("BEGIN");
         second.Query("SELECT 1");
-        pooling.Transport.Advance(TimeSpan.FromMilliseconds(2_500));
+        harness.Transport.Advance(TimeSpan.FromMilliseconds(2_500));
 
         var pools = console.Query("SHOW POOLS");
         Assert.Equal(
@@ -66,10 +66,10 @@ public sealed class ShowTests
     [Fact]
     public async Task Clients_and_servers_that_are_linked_point_at_each_other()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        var busy = pooling.Connect("a", "app", false, ("application_name", "flights"));
-        pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        var busy = harness.Connect("a", "app", false, ("application_name", "flights"));
+        harness.Connect("b", "app");
         busy.Query("BEGIN");
 
         var clients = console.Query("SHOW CLIENTS");
@@ -97,9 +97,9 @@ public sealed class ShowTests
     [Fact]
     public async Task Sockets_have_the_states_of_lists()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
-        pooling.Connect("a", "app").Query("BEGIN");
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
+        harness.Connect("a", "app").Query("BEGIN");
 
         Assert.Equal(["cl_active", "sv_active", "cl_active"], console.Column("SOCKETS", "state"));
         Assert.Empty(console.Column("ACTIVE_SOCKETS", "state"));
@@ -108,22 +108,22 @@ public sealed class ShowTests
     [Fact]
     public async Task A_login_leaves_the_server_that_may_serve_only_once_to_the_first_query()
     {
-        await using var pooling = await Pooling.StartAsync("server_lifetime = 0");
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync("server_lifetime = 0");
+        var client = harness.Connect("a", "app");
         client.Query("SELECT 1");
-        Assert.Single(pooling.Servers);
+        Assert.Single(harness.Servers);
         client.Query("SELECT 1");
-        Assert.Equal(2, pooling.Servers.Count);
+        Assert.Equal(2, harness.Servers.Count);
     }
 
     [Fact]
-    public async Task Every_reactor_is_asked()
+    public async Task Shows_include_every_reactor()
     {
-        await using var pooling = await Pooling.StartAsync(reactors: 3);
-        var clients = Enumerable.Range(0, 6).Select(i => pooling.Connect($"u{i}", "app")).ToList();
+        await using var harness = await PoolerHarness.StartAsync(reactors: 3);
+        var clients = Enumerable.Range(0, 6).Select(i => harness.Connect($"u{i}", "app")).ToList();
         foreach (var client in clients)
             client.Query("BEGIN");
-        var console = pooling.Connect();
+        var console = harness.Connect();
 
         Assert.Equal(7, console.Query("SHOW CLIENTS").Rows.Count);
         Assert.Equal(6, console.Query("SHOW SERVERS").Rows.Count);
@@ -131,11 +131,11 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Databases_shows_entries_with_what_holds_for_them()
+    public async Task Databases_shows_entries_with_what_applies_to_them()
     {
-        await using var pooling = await Pooling.StartAsync("max_db_connections = 11");
-        pooling.Connect("a", "app");
-        var databases = pooling.Connect().Query("SHOW DATABASES");
+        await using var harness = await PoolerHarness.StartAsync("max_db_connections = 11");
+        harness.Connect("a", "app");
+        var databases = harness.Connect().Query("SHOW DATABASES");
 
         Assert.Equal(
             [
@@ -208,8 +208,8 @@ public sealed class ShowTests
     [Fact]
     public async Task Users_shows_limits()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var users = pooling.Connect().Query("SHOW USERS");
+        await using var harness = await PoolerHarness.StartAsync();
+        var users = harness.Connect().Query("SHOW USERS");
 
         Assert.Equal(
             ["limited", "        7", "", "statement", "9", "0", "0", "0"],
@@ -220,8 +220,8 @@ public sealed class ShowTests
     [Fact]
     public async Task Dcp_config_names_the_origin_of_each_value()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
         string?[] Row(string key) => console.Query("SHOW DCP_CONFIG").Rows.Single(row => row[0] == key);
 
         Assert.Equal(["pool_mode", "transaction", "t.ini:10"], Row("pool_mode"));
@@ -233,8 +233,8 @@ public sealed class ShowTests
     [Fact]
     public async Task Config_follows_set()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var console = pooling.Connect();
+        await using var harness = await PoolerHarness.StartAsync();
+        var console = harness.Connect();
         string?[] Row(string key) => console.Query("SHOW CONFIG").Rows.Single(row => row[0] == key);
 
         Assert.Equal(["default_pool_size", "20", "20", "yes"], Row("default_pool_size"));
@@ -250,7 +250,7 @@ public sealed class ShowTests
     [Fact]
     public async Task State_names_the_transport()
     {
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
 
         Assert.Equal(
             [
@@ -259,18 +259,18 @@ public sealed class ShowTests
                 ["suspended", "no"],
                 ["transport", "memory"],
             ],
-            pooling.Connect().Query("SHOW STATE").Rows
+            harness.Connect().Query("SHOW STATE").Rows
         );
     }
 
     [Fact]
     public async Task Stats_counts_what_clients_did()
     {
-        await using var pooling = await Pooling.StartAsync("stats_period = 10");
-        var console = pooling.Connect();
-        var client = pooling.Connect("a", "app");
+        await using var harness = await PoolerHarness.StartAsync("stats_period = 10");
+        var console = harness.Connect();
+        var client = harness.Connect("a", "app");
         client.Query("BEGIN");
-        pooling.Transport.Advance(TimeSpan.FromSeconds(2));
+        harness.Transport.Advance(TimeSpan.FromSeconds(2));
         client.Query("COMMIT");
         client.Query("SELECT 1");
 
@@ -290,7 +290,7 @@ public sealed class ShowTests
         Assert.Equal("1", stats[1, "total_client_login_count"]);
 
         // Two periods later all of that is history.
-        pooling.Transport.Advance(TimeSpan.FromSeconds(25));
+        harness.Transport.Advance(TimeSpan.FromSeconds(25));
         var later = console.Query("SHOW STATS");
         Assert.Equal(
             ("3", "0", "0"),

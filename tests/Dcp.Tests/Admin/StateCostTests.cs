@@ -1,55 +1,61 @@
 using Dcp.Server.Admin;
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Admin;
 
 /// <summary>The cost of session state on the console, and the problem that a high cost causes.</summary>
 public sealed class StateCostTests
 {
-    private static readonly Cause s_job = new(KnownShape.Of("select add_job(1)"u8), "calls add_job, which runs LISTEN");
-    private static readonly Cause s_tenant = new(KnownShape.Of("select enter(1)"u8), "calls enter, which sets app.id");
+    private static readonly StateCause s_job = new(
+        StoredFingerprint.FromSql("select add_job(1)"u8),
+        "calls add_job, which runs LISTEN"
+    );
+    private static readonly StateCause s_tenant = new(
+        StoredFingerprint.FromSql("select enter(1)"u8),
+        "calls enter, which sets app.id"
+    );
 
     [Fact]
     public async Task The_counters_of_a_pool_are_summed_over_reactors()
     {
-        await using var pooling = await Pooling.StartAsync(reactors: 2);
-        foreach (var counters in PoolOf(pooling).CountersByReactor)
+        await using var harness = await PoolerHarness.StartAsync(reactors: 2);
+        foreach (var counters in GetPool(harness).CountersByReactor)
         {
-            (counters.Transactions, counters.StateQuestions, counters.Cleanings) = (50, 1, 2);
-            (counters.Restores, counters.OwnAnswers) = (3, 4);
+            (counters.Transactions, counters.StateProbes, counters.Resets) = (50, 1, 2);
+            (counters.Restores, counters.LocalResponses) = (3, 4);
         }
 
-        Assert.Equal(["app|app|100|2|4|6|8"], Rows(pooling, "STATE_COSTS"));
+        Assert.Equal(["app|app|100|2|4|6|8"], Rows(harness, "STATE_COSTS"));
     }
 
     [Fact]
     public async Task The_most_expensive_statement_comes_first_and_control_characters_are_replaced()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var pool = PoolOf(pooling);
-        Pass(pooling, pool, 10, 1, s_job with { Why = "calls \u001b[2J\nf" });
-        Pass(pooling, pool, 10, 3, s_tenant);
+        await using var harness = await PoolerHarness.StartAsync();
+        var pool = GetPool(harness);
+        AdvancePeriod(harness, pool, 10, 1, s_job with { Reason = "calls \u001b[2J\nf" });
+        AdvancePeriod(harness, pool, 10, 3, s_tenant);
 
         Assert.Equal(
             [
                 "app|app|3|3|select enter(?)|calls enter, which sets app.id",
                 "app|app|1|1|select add_job(?)|calls \ufffd[2J\ufffdf",
             ],
-            Rows(pooling, "STATE_CAUSES")
+            Rows(harness, "STATE_CAUSES")
         );
     }
 
     [Fact]
     public async Task The_problem_names_the_statement_that_costs_most_now_and_ends_with_the_cost()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var pool = PoolOf(pooling);
-        var problems = pooling.Pooler.Log.Problems;
+        await using var harness = await PoolerHarness.StartAsync();
+        var pool = GetPool(harness);
+        var problems = harness.Pooler.Log.Problems;
 
-        Pass(pooling, pool, 10_000, 9_000, s_job);
-        Pass(pooling, pool, 10_000, 9_000, s_job);
+        AdvancePeriod(harness, pool, 10_000, 9_000, s_job);
+        AdvancePeriod(harness, pool, 10_000, 9_000, s_job);
         Assert.Equal(
             "app/app: session state is expensive: 90 % of transactions cause a state query or a reset. "
                 + "The top statement, \"select add_job(?)\", calls add_job, which runs LISTEN. "
@@ -58,7 +64,7 @@ public sealed class StateCostTests
         );
 
         // This share is too small to begin a problem, but large enough to keep one.
-        Pass(pooling, pool, 1_000, 200, s_tenant);
+        AdvancePeriod(harness, pool, 1_000, 200, s_tenant);
         var problem = Assert.Single(problems.All);
         Assert.Equal(
             (ProblemKind.State, "app/app", 1, null),
@@ -67,7 +73,7 @@ public sealed class StateCostTests
         Assert.Contains("which sets app.id. Use SET LOCAL", problem.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("harmless_functions", problem.Text, StringComparison.Ordinal);
 
-        Pass(pooling, pool, 1_000, 10, s_tenant);
+        AdvancePeriod(harness, pool, 1_000, 10, s_tenant);
         Assert.NotNull(Assert.Single(problems.All).Until);
     }
 
@@ -76,56 +82,56 @@ public sealed class StateCostTests
     [InlineData(10_000, 2_000, 2_000)]
     [InlineData(50, 50, 50)]
     [InlineData(10_000, 10_000, 0)]
-    public async Task A_small_share_a_quiet_pool_and_a_short_burst_are_no_problem(int all, int first, int second)
+    public async Task A_small_share_a_quiet_pool_and_a_short_burst_are_not_a_problem(int all, int first, int second)
     {
-        await using var pooling = await Pooling.StartAsync();
-        var pool = PoolOf(pooling);
+        await using var harness = await PoolerHarness.StartAsync();
+        var pool = GetPool(harness);
 
         foreach (var costly in (int[])[first, second, first, second])
-            Pass(pooling, pool, all, costly, s_job);
+            AdvancePeriod(harness, pool, all, costly, s_job);
 
-        Assert.Empty(pooling.Pooler.Log.Problems.All);
+        Assert.Empty(harness.Pooler.Log.Problems.All);
     }
 
     [Fact]
     public async Task The_problem_ends_when_its_pool_is_removed()
     {
-        await using var pooling = await Pooling.StartAsync();
-        var pool = PoolOf(pooling);
-        Pass(pooling, pool, 1_000, 1_000, s_job);
-        Pass(pooling, pool, 1_000, 1_000, s_job);
+        await using var harness = await PoolerHarness.StartAsync();
+        var pool = GetPool(harness);
+        AdvancePeriod(harness, pool, 1_000, 1_000, s_job);
+        AdvancePeriod(harness, pool, 1_000, 1_000, s_job);
 
-        pooling.Pooler.Host.Pools.RemovePools(pool.Database);
-        pooling.Transport.Advance(ExpensiveState.Period);
+        harness.Pooler.Host.Pools.RemovePools(pool.Database);
+        harness.Transport.Advance(StateCostMonitor.Period);
 
-        Assert.NotNull(Assert.Single(pooling.Pooler.Log.Problems.All).Until);
+        Assert.NotNull(Assert.Single(harness.Pooler.Log.Problems.All).Until);
     }
 
     /// <summary>A pool with a client. The clock is in the middle of a period.</summary>
-    private static Pool PoolOf(Pooling pooling)
+    private static Pool GetPool(PoolerHarness harness)
     {
-        pooling.Connect("a", "app");
-        pooling.Transport.Advance(ExpensiveState.Period / 2);
-        return Assert.Single(pooling.Pooler.Host.Pools.All);
+        harness.Connect("a", "app");
+        harness.Transport.Advance(StateCostMonitor.Period / 2);
+        return Assert.Single(harness.Pooler.Host.Pools.All);
     }
 
-    /// <summary>Lets a period pass, in which some transactions cause a question and a cleaning each.</summary>
-    private static void Pass(Pooling pooling, Pool pool, int transactions, int costly, Cause cause)
+    /// <summary>Lets a period pass, in which some transactions cause a probe and a reset each.</summary>
+    private static void AdvancePeriod(PoolerHarness harness, Pool pool, int transactions, int costly, StateCause cause)
     {
         var counters = pool.CountersByReactor[0];
         counters.Transactions += transactions;
-        counters.StateQuestions += costly;
-        counters.Cleanings += costly;
-        var cost = pool.Database.StateCosts.Of(pool.User.Name, cause);
+        counters.StateProbes += costly;
+        counters.Resets += costly;
+        var cost = pool.Database.StateCosts.GetOrAdd(pool.User.Name, cause);
         for (var i = 0; i < costly; i++)
         {
-            cost.Asked();
-            cost.Cleaned();
+            cost.RecordProbe();
+            cost.RecordReset();
         }
 
-        pooling.Transport.Advance(ExpensiveState.Period);
+        harness.Transport.Advance(StateCostMonitor.Period);
     }
 
-    private static string[] Rows(Pooling pooling, string show) =>
-        [.. pooling.Connect("watcher").Query($"SHOW {show}").Rows.Select(row => string.Join('|', row))];
+    private static string[] Rows(PoolerHarness harness, string show) =>
+        [.. harness.Connect("watcher").Query($"SHOW {show}").Rows.Select(row => string.Join('|', row))];
 }

@@ -17,33 +17,38 @@ public sealed class StatsTimeTests
     [InlineData("dcp", "DCP_STATS", "total_query_server_time", 0)]
     [InlineData("pgbouncer", "DCP_STATS", "total_xact_time", 4)]
     [InlineData("pgbouncer", "DCP_STATS", "total_xact_server_time", 2)]
-    public async Task A_wait_of_two_seconds_is_counted_by_whom(string columns, string show, string column, int seconds)
+    public async Task A_wait_counts_in_PgBouncer_s_times_but_not_in_dcp_s(
+        string columns,
+        string show,
+        string column,
+        int seconds
+    )
     {
-        await using var pooling = await Pooling.StartAsync($"default_pool_size = 1\nconsole_columns = {columns}");
-        var console = pooling.Connect();
-        var first = pooling.Connect("a", "app");
-        var second = pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync($"default_pool_size = 1\nconsole_columns = {columns}");
+        var console = harness.Connect();
+        var first = harness.Connect("a", "app");
+        var second = harness.Connect("b", "app");
         first.Query("BEGIN");
         second.Query("SELECT 1");
-        pooling.Transport.Advance(TimeSpan.FromSeconds(2));
+        harness.Transport.Advance(TimeSpan.FromSeconds(2));
         first.Query("COMMIT");
 
-        var figure = long.Parse(console.Column(show, column)[0]!, CultureInfo.InvariantCulture);
-        Assert.InRange(figure, seconds * 1_000_000, (seconds * 1_000_000) + 100);
+        var stat = long.Parse(console.Column(show, column)[0]!, CultureInfo.InvariantCulture);
+        Assert.InRange(stat, seconds * 1_000_000, (seconds * 1_000_000) + 100);
     }
 
     [Theory]
     [InlineData("dcp", 0)]
     [InlineData("pgbouncer", 666_666)]
-    public async Task The_mean_follows(string columns, long microseconds)
+    public async Task The_mean_includes_the_wait_only_in_PgBouncer_s_columns(string columns, long microseconds)
     {
-        await using var pooling = await Pooling.StartAsync($"default_pool_size = 1\nconsole_columns = {columns}");
-        var console = pooling.Connect();
-        var first = pooling.Connect("a", "app");
-        var second = pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync($"default_pool_size = 1\nconsole_columns = {columns}");
+        var console = harness.Connect();
+        var first = harness.Connect("a", "app");
+        var second = harness.Connect("b", "app");
         first.Query("BEGIN");
         second.Query("SELECT 1");
-        pooling.Transport.Advance(TimeSpan.FromSeconds(2));
+        harness.Transport.Advance(TimeSpan.FromSeconds(2));
         first.Query("COMMIT");
 
         // One of three queries has waited for two seconds.

@@ -172,7 +172,7 @@ public sealed class TopScreenTests
         );
 
     [Fact]
-    public void Of_one_reading_no_rate_is_known() =>
+    public void A_single_reading_has_no_rate() =>
         Assert.Matches(
             @"app +u +4 +0 +0 +2 +1 +10 +- +- +0 +0 +transaction",
             Text(new TopScreen(null, Reading(("POOLS", Pools, ["app,u,4,0,2,1,0,0,0,0,transaction,10"])), 0))
@@ -226,7 +226,7 @@ public sealed class TopScreenTests
     }
 
     [Fact]
-    public void A_database_that_serves_nobody_is_named_once_with_the_reason()
+    public void An_unreachable_database_is_listed_once_with_the_reason()
     {
         const string problem = "database \"c\" is not reachable: x:5432: Connection refused";
         var screen = Text(
@@ -304,7 +304,7 @@ public sealed class TopScreenTests
     }
 
     [Fact]
-    public void The_first_line_says_since_when_dcp_has_not_answered() =>
+    public void The_first_line_reports_since_when_dcp_has_not_answered() =>
         Assert.StartsWith(
             "1.2  no response since 12:00:00\n",
             Text(new TopScreen(null, Reading(("VERSION", "version", ["1.2"])), 0), isOld: true),
@@ -315,7 +315,7 @@ public sealed class TopScreenTests
     public void A_line_is_cut_at_the_width_and_colours_end_with_their_cell()
     {
         System.Text.StringBuilder text = new();
-        TopPainter.Paint(text, [new("abc", TopShade.Bad), new("defgh")], 5, colours: true);
+        TopRenderer.Render(text, [new("abc", TopStyle.Bad), new("defgh")], 5, colours: true);
 
         Assert.Equal("\u001b[1;31mabc\u001b[0mde", text.ToString());
     }
@@ -331,16 +331,16 @@ public sealed class TopScreenTests
     private static string Text(TopScreen screen, int width = 200, bool isOld = false)
     {
         System.Text.StringBuilder text = new();
-        foreach (var line in screen.Head("12:00:00", isOld, width).Concat(screen.Body(width)))
+        foreach (var line in screen.Header("12:00:00", isOld, width).Concat(screen.Body(width)))
         {
-            TopPainter.Paint(text, line, width, colours: false);
+            TopRenderer.Render(text, line, width, colours: false);
             text.Append('\n');
         }
 
         return text.ToString();
     }
 
-    private static TopReading Reading(params (string Show, string Columns, string[] Rows)[] tables) =>
+    private static TopSample Reading(params (string Show, string Columns, string[] Rows)[] tables) =>
         new(
             0,
             tables.ToDictionary(

@@ -7,7 +7,10 @@ public sealed class BenchRatioTests
     [Fact]
     public void Each_round_is_compared_with_its_own_pair()
     {
-        var ratio = BenchRatio.Of(Series("dcp", (1000, 20), (2000, 10)), Series("pgbouncer", (1000, 40), (1000, 40)));
+        var ratio = BenchRatio.Compare(
+            CreateSeries("dcp", (1000, 20), (2000, 10)),
+            CreateSeries("pgbouncer", (1000, 40), (1000, 40))
+        );
 
         Assert.NotNull(ratio);
         Assert.Equal(new Spread(0.375, 0.25, 0.5), ratio.Cpu);
@@ -17,16 +20,16 @@ public sealed class BenchRatioTests
     [Fact]
     public void A_series_that_ended_early_is_not_compared() =>
         Assert.Null(
-            BenchRatio.Of(
-                Series("dcp", (1000, 20)) with
+            BenchRatio.Compare(
+                CreateSeries("dcp", (1000, 20)) with
                 {
                     Error = "connection refused",
                 },
-                Series("pgbouncer", (1000, 40))
+                CreateSeries("pgbouncer", (1000, 40))
             )
         );
 
-    private static BenchSeries Series(string target, params (double Rate, double Cpu)[] rounds) =>
+    private static BenchSeries CreateSeries(string target, params (double Rate, double Cpu)[] rounds) =>
         new(
             "simple",
             16,

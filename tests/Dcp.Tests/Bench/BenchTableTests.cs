@@ -80,7 +80,7 @@ public sealed class BenchTableTests
             options,
             [new("dcp", "dcp 1", 1, 1)],
             series,
-            BenchRatio.OfAll(series)
+            BenchRatio.CompareAll(series)
         );
         using StringWriter writer = new();
         var console = AnsiConsole.Create(

@@ -21,16 +21,16 @@ public sealed class CoresLoadTests
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromMinutes(1));
 
-        await CoresRunner.CountAsync(options, 200, limit.Token);
+        await CoresRunner.RunFixedCountAsync(options, 200, limit.Token);
     }
 
     [Fact]
     public async Task An_error_ends_the_run()
     {
         CoresQuota quota = new(10);
-        CoresClient client = new(CoresRequests.Of("simple"), quota);
+        CoresClient client = new(CoresRequests.ForMode("simple"), quota);
 
-        Assert.True(client.Answer([.. Message('E', "SERROR\0Mno\0\0"), .. Message('Z', "I")]).IsEmpty);
+        Assert.True(client.Respond([.. Message('E', "SERROR\0Mno\0\0"), .. Message('Z', "I")]).IsEmpty);
         await Assert.ThrowsAsync<BenchException>(() => quota.Done);
     }
 
@@ -38,14 +38,14 @@ public sealed class CoresLoadTests
     public void Any_other_query_gets_an_empty_result_when_its_last_piece_arrives()
     {
         CoresDatabase database = new();
-        database.Answer(new CoresClient(CoresRequests.Of("simple")).Opening.Span);
+        database.Respond(new CoresClient(CoresRequests.ForMode("simple")).InitialBytes.Span);
         var query = Message('Q', "SELECT oid FROM pg_proc\0");
 
-        Assert.True(database.Answer(query.AsSpan(..3)).IsEmpty);
-        Assert.True(database.Answer(query.AsSpan(3..9)).IsEmpty);
+        Assert.True(database.Respond(query.AsSpan(..3)).IsEmpty);
+        Assert.True(database.Respond(query.AsSpan(3..9)).IsEmpty);
         Assert.Equal(
             [.. Message('T', "\0\0"), .. Message('C', "SELECT 0\0"), .. Message('Z', "I")],
-            database.Answer(query.AsSpan(9..)).ToArray()
+            database.Respond(query.AsSpan(9..)).ToArray()
         );
     }
 }

@@ -12,6 +12,6 @@ public sealed class GrowthRowTests
         Assert.Equal(exponent, new GrowthRow("databases", 10, [400, middle, largest]).Exponent!.Value, precision: 6);
 
     [Fact]
-    public void Without_a_figure_there_is_no_exponent() =>
+    public void Without_a_metric_there_is_no_exponent() =>
         Assert.Null(new GrowthRow("databases", 10, [0, 0, 10]).Exponent);
 }

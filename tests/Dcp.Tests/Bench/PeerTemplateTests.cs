@@ -33,11 +33,14 @@ public sealed class PeerTemplateTests : IDisposable
     {
         Dictionary<string, string> values = new() { ["port"] = "5", ["key"] = "k" };
 
-        Assert.Equal(expected, BenchProgram.Fill("port {port}\n?tls secret {key} { }\n?plain open", values, tls));
+        Assert.Equal(
+            expected,
+            BenchProgram.ExpandTemplate("port {port}\n?tls secret {key} { }\n?plain open", values, tls)
+        );
     }
 
     [Fact]
-    public void Without_a_command_it_is_refused() =>
+    public void Without_a_command_it_is_rejected() =>
         Assert.Contains(
             "missing line 'command = PROGRAM ARGUMENTS'",
             Assert.Throws<BenchException>(() => Read("port = 5\n")).Message,

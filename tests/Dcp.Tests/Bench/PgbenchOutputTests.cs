@@ -28,7 +28,7 @@ public sealed class PgbenchOutputTests
         """;
 
     [Fact]
-    public void The_figures_of_a_report_are_read() =>
+    public void The_stats_of_a_report_are_read() =>
         Assert.Equal(new PgbenchOutput(123456, 7, 24691.372517, 0.648), PgbenchOutput.Parse(Version15));
 
     [Fact]
@@ -36,5 +36,5 @@ public sealed class PgbenchOutputTests
         Assert.Equal(new PgbenchOutput(10, 0, 100.5, 1.5), PgbenchOutput.Parse(Version13));
 
     [Fact]
-    public void A_report_that_breaks_off_is_none() => Assert.Null(PgbenchOutput.Parse(Version15[..300]));
+    public void A_truncated_report_is_not_parsed() => Assert.Null(PgbenchOutput.Parse(Version15[..300]));
 }

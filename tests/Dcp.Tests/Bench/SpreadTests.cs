@@ -10,7 +10,7 @@ public sealed class SpreadTests
     [InlineData(new[] { 4.0, 1.0, 2.0, 3.0 }, 2.5)]
     [InlineData(new[] { 7.0 }, 7.0)]
     public void The_median_is_the_middle(double[] values, double median) =>
-        Assert.Equal(median, Spread.Of(values).Median);
+        Assert.Equal(median, Spread.From(values).Median);
 
     [Fact]
     public void Half_of_the_values_lie_on_either_side_of_the_median() =>
@@ -19,7 +19,7 @@ public sealed class SpreadTests
             .Seeded()
             .Sample(values =>
             {
-                var spread = Spread.Of(values);
+                var spread = Spread.From(values);
                 Assert.Equal(values.Min(), spread.Min);
                 Assert.Equal(values.Max(), spread.Max);
                 Assert.True(values.Count(value => value <= spread.Median) * 2 >= values.Length);
@@ -27,8 +27,9 @@ public sealed class SpreadTests
             });
 
     [Fact]
-    public void It_is_written_with_its_range() => Assert.Equal("2.00 (1.00-3.00)", Spread.Of([3, 1, 2]).Format("0.00"));
+    public void A_spread_is_formatted_with_its_range() =>
+        Assert.Equal("2.00 (1.00-3.00)", Spread.From([3, 1, 2]).Format("0.00"));
 
     [Fact]
-    public void Nothing_has_no_spread() => Assert.Throws<ArgumentException>(() => Spread.Of([]));
+    public void An_empty_list_has_no_spread() => Assert.Throws<ArgumentException>(() => Spread.From([]));
 }

@@ -17,12 +17,12 @@ public sealed class SimpleQueryClientTests
         "test"
     );
 
-    private readonly ArrayBufferWriter<byte> _answers = new();
+    private readonly ArrayBufferWriter<byte> _responses = new();
 
     public SimpleQueryClientTests()
     {
-        BackendMessages.WriteAuthenticationOk(_answers);
-        BackendMessages.WriteReadyForQuery(_answers, TransactionStatus.Idle);
+        BackendMessages.WriteAuthenticationOk(_responses);
+        BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
     }
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -30,26 +30,26 @@ public sealed class SimpleQueryClientTests
     [Fact]
     public async Task Rows_are_found_by_the_names_of_their_columns()
     {
-        BackendMessages.WriteRowDescription(_answers, FieldDescription.Text("a"), FieldDescription.Text("b"));
-        BackendMessages.WriteDataRow(_answers, "1", null);
-        BackendMessages.WriteCommandComplete(_answers, "SHOW");
-        BackendMessages.WriteReadyForQuery(_answers, TransactionStatus.Idle);
+        BackendMessages.WriteRowDescription(_responses, FieldDescription.Text("a"), FieldDescription.Text("b"));
+        BackendMessages.WriteDataRow(_responses, "1", null);
+        BackendMessages.WriteCommandComplete(_responses, "SHOW");
+        BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
         using var client = await LogInAsync();
 
-        var answer = await client.QueryAsync("SHOW X", Token);
+        var response = await client.QueryAsync("SHOW X", Token);
 
-        Assert.Equal("SHOW", answer.Tag);
-        Assert.Equal(["1", null], Assert.Single(answer.Rows));
-        Assert.Equal(("1", ""), (answer.RowsByColumn()[0]["a"], answer.RowsByColumn()[0]["b"]));
+        Assert.Equal("SHOW", response.Tag);
+        Assert.Equal(["1", null], Assert.Single(response.Rows));
+        Assert.Equal(("1", ""), (response.RowsByColumn()[0]["a"], response.RowsByColumn()[0]["b"]));
     }
 
     [Fact]
-    public async Task After_an_error_the_next_query_has_its_own_answer()
+    public async Task After_an_error_the_next_query_has_its_own_response()
     {
-        BackendMessages.WriteErrorResponse(_answers, ErrorFields.Create("ERROR", "42601", "no such thing"));
-        BackendMessages.WriteReadyForQuery(_answers, TransactionStatus.Idle);
-        BackendMessages.WriteCommandComplete(_answers, "PAUSE");
-        BackendMessages.WriteReadyForQuery(_answers, TransactionStatus.Idle);
+        BackendMessages.WriteErrorResponse(_responses, ErrorFields.Create("ERROR", "42601", "no such thing"));
+        BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
+        BackendMessages.WriteCommandComplete(_responses, "PAUSE");
+        BackendMessages.WriteReadyForQuery(_responses, TransactionStatus.Idle);
         using var client = await LogInAsync();
 
         var error = await Assert.ThrowsAsync<ServerErrorException>(() => client.QueryAsync("X", Token));
@@ -67,9 +67,9 @@ public sealed class SimpleQueryClientTests
     }
 
     [Fact]
-    public async Task A_missing_socket_is_called_that()
+    public async Task A_missing_socket_is_reported_as_such()
     {
-        var settings = s_settings with { EndPoint = SimpleQuerySettings.SocketOf("/nowhere/.s.PGSQL.5432") };
+        var settings = s_settings with { EndPoint = SimpleQuerySettings.CreateUnixEndPoint("/nowhere/.s.PGSQL.5432") };
 
         var error = await Assert.ThrowsAsync<SocketException>(() => SimpleQueryClient.ConnectAsync(settings, Token));
 
@@ -77,10 +77,10 @@ public sealed class SimpleQueryClientTests
     }
 
     private Task<SimpleQueryClient> LogInAsync() =>
-        SimpleQueryClient.LogInAsync(new Answers(_answers.WrittenSpan.ToArray()), s_settings, Token);
+        SimpleQueryClient.LogInAsync(new CannedResponseStream(_responses.WrittenSpan.ToArray()), s_settings, Token);
 
     /// <summary>A server's side of a stream: accepts writes, and returns the prepared bytes a few at a time.</summary>
-    private sealed class Answers(byte[] bytes) : MemoryStream(bytes)
+    private sealed class CannedResponseStream(byte[] bytes) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             base.ReadAsync(buffer[..Math.Min(3, buffer.Length)], cancellationToken);

@@ -50,7 +50,7 @@ public sealed class AgentTests : IDisposable
     [InlineData("cidr_netmask", "33")]
     [InlineData("cidr_netmask", "0")]
     [InlineData("drain", "soon")]
-    public async Task A_vip_with_a_wrong_parameter_is_refused(string name, string value)
+    public async Task A_vip_with_a_wrong_parameter_is_rejected(string name, string value)
     {
         (string, string)[] parameters =
         [
@@ -85,7 +85,7 @@ public sealed class AgentTests : IDisposable
     [Fact]
     public void A_neighbour_advertisement_says_who_has_the_address_now()
     {
-        var message = Announcer.Message(IPAddress.Parse("2001:db8::250"), [2, 0xdc, 0, 0, 0, 7]);
+        var message = AddressAnnouncer.CreateMessage(IPAddress.Parse("2001:db8::250"), [2, 0xdc, 0, 0, 0, 7]);
 
         // RFC 4861, 4.4: type, code, checksum, the override flag, the address, and the hardware address as an option.
         Assert.Equal(
@@ -114,7 +114,7 @@ public sealed class AgentTests : IDisposable
     [InlineData("2001:db8::1", "2001:db8:0:1::1", 63, true)]
     [InlineData("2001:db8::1", "10.0.0.1", 0, false)]
     public void An_address_is_in_a_network_by_its_prefix(string address, string member, int prefix, bool isIn) =>
-        Assert.Equal(isIn, Networks.IsIn(IPAddress.Parse(address), IPAddress.Parse(member), prefix));
+        Assert.Equal(isIn, Networks.IsInNetwork(IPAddress.Parse(address), IPAddress.Parse(member), prefix));
 
     [Fact]
     public async Task The_fence_agent_describes_itself_and_needs_a_plug()

@@ -3,7 +3,7 @@ using Dcp.Cluster;
 using Dcp.Cluster.Config;
 using Dcp.Cluster.Corosync;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Tests.Cluster;
 
@@ -34,9 +34,9 @@ public sealed class ClusterBundleTests : IDisposable
         bundle.Write(_file);
         var read = ClusterBundle.Read(_file);
 
-        Assert.Empty(bundle.Differences(read));
-        Assert.Equal("ha2", ClusterMember.OwnNode(read, ["192.0.2.1", "10.0.0.2"]));
-        Assert.Null(ClusterMember.OwnNode(read, ["192.0.2.1"]));
+        Assert.Empty(bundle.FindDifferences(read));
+        Assert.Equal("ha2", ClusterMember.FindLocalNode(read, ["192.0.2.1", "10.0.0.2"]));
+        Assert.Null(ClusterMember.FindLocalNode(read, ["192.0.2.1"]));
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_file));
     }
@@ -55,17 +55,17 @@ public sealed class ClusterBundleTests : IDisposable
     {
         var first = ClusterBundle.Create(s_config, "[databases]\n", null);
 
-        Assert.Empty(ClusterBundle.Create(s_config, "[databases]\n", first.AuthKey).Differences(first));
+        Assert.Empty(ClusterBundle.Create(s_config, "[databases]\n", first.AuthKey).FindDifferences(first));
         Assert.Equal(
             ["corosync.conf"],
             ClusterBundle
                 .Create(s_config with { Timing = CorosyncTiming.For(2, 2000) }, "[databases]\n", first.AuthKey)
-                .Differences(first)
+                .FindDifferences(first)
         );
     }
 
     [Fact]
-    public void Other_files_and_missing_ones_are_refused()
+    public void Other_files_and_missing_ones_are_rejected()
     {
         File.WriteAllText(_file, "this is not a bundle, however long it may be and however often one tries");
 
@@ -91,11 +91,11 @@ public sealed class ClusterBundleTests : IDisposable
             File.WriteAllText(conf, "totem { cluster_name: theirs }");
             File.WriteAllText(cib, "<cib/>");
 
-            var refused = await Assert.ThrowsAsync<ClusterInputException>(() =>
+            var rejected = await Assert.ThrowsAsync<ClusterInputException>(() =>
                 new ClusterMember(root, cib, root).LeaveAsync()
             );
 
-            Assert.Contains("there is nothing to leave", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("there is nothing to leave", rejected.Message, StringComparison.Ordinal);
             Assert.True(File.Exists(conf) && File.Exists(cib));
         }
         finally
@@ -107,16 +107,16 @@ public sealed class ClusterBundleTests : IDisposable
     [Theory]
     [InlineData("token: 1000", "token: 9000")]
     [InlineData("ha2 10.0.0.2", "ha2 10.0.0.9")]
-    public void A_bundle_that_was_changed_after_init_is_refused(string text, string instead)
+    public void A_bundle_that_was_changed_after_init_is_rejected(string text, string replacement)
     {
         ClusterBundle.Create(s_config, "[databases]\n", null).Write(_file);
         var content = File.ReadAllBytes(_file);
-        var at = content.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes(text));
-        System.Text.Encoding.ASCII.GetBytes(instead).CopyTo(content, at);
+        var position = content.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes(text));
+        System.Text.Encoding.ASCII.GetBytes(replacement).CopyTo(content, position);
         File.WriteAllBytes(_file, content);
 
-        var refusal = Assert.Throws<ClusterInputException>(() => ClusterBundle.Read(_file));
-        Assert.Contains("is damaged", refusal.Message, StringComparison.Ordinal);
+        var rejection = Assert.Throws<ClusterInputException>(() => ClusterBundle.Read(_file));
+        Assert.Contains("is damaged", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class ClusterBundleTests : IDisposable
         files.Write(other, "new"u8.ToArray(), UnixFileMode.UserRead);
         Assert.Equal(("after", "new"), (File.ReadAllText(_file), File.ReadAllText(other)));
 
-        files.Undo();
+        files.Rollback();
 
         Assert.Equal("before", File.ReadAllText(_file));
         Assert.False(File.Exists(other));
@@ -169,8 +169,8 @@ public sealed class ClusterBundleTests : IDisposable
         );
 
         if (problem is null)
-            Assert.Null(FenceMetadata.Problem(device, Metadata));
+            Assert.Null(FenceMetadata.Validate(device, Metadata));
         else
-            Assert.Contains(problem, FenceMetadata.Problem(device, Metadata), StringComparison.Ordinal);
+            Assert.Contains(problem, FenceMetadata.Validate(device, Metadata), StringComparison.Ordinal);
     }
 }

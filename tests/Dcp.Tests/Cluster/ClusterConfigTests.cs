@@ -35,7 +35,7 @@ public sealed class ClusterConfigTests
     }
 
     [Fact]
-    public void A_host_that_is_gone_leaves_its_number_behind()
+    public void A_host_that_is_removed_leaves_its_number_behind()
     {
         var config = Read(Valid.Replace("node ha2", "node old = none\nnode ha2")).Config!;
 
@@ -67,11 +67,11 @@ public sealed class ClusterConfigTests
     [Theory]
     [InlineData("node ha1 =", "\"node a}<b>&x\" =", "the name must be a host name")]
     [InlineData("/24 eth0", "/24 eth0;x", "is not a valid interface name")]
-    public void Names_are_names(string right, string wrong, string problem) =>
+    public void Invalid_names_are_rejected(string right, string wrong, string problem) =>
         Assert.Contains(problem, Problems(Valid.Replace(right, wrong)), StringComparison.Ordinal);
 
     [Fact]
-    public void Without_fencing_only_if_told()
+    public void Fencing_is_required_unless_disabled_explicitly()
     {
         Assert.Contains("node ha1 has no fence device", Problems(WithoutFencing), StringComparison.Ordinal);
         Assert.Empty(Read(WithoutFencing + "\nfence = none").Config!.Fencing);
@@ -94,7 +94,7 @@ public sealed class ClusterConfigTests
 
         Assert.Equal(("10.0.0.9", true), (config.QuorumDevice!.Host, config.QuorumDevice.HasTls));
         Assert.Equal(seconds, config.WatchdogSeconds);
-        Assert.Equal(seconds, Cib.WatchdogSecondsOf(Cib.Document(config.ToModel("/etc/dcp/dcp.ini"))));
+        Assert.Equal(seconds, Cib.ReadWatchdogSeconds(Cib.Document(config.ToModel("/etc/dcp/dcp.ini"))));
     }
 
     [Theory]
@@ -106,11 +106,11 @@ public sealed class ClusterConfigTests
         "fence = watchdog\nqnetd = 10.0.0.9",
         "cannot be combined with fence devices; the devices are sufficient"
     )]
-    public void A_quorum_device_is_outside_and_for_halves(string lines, string message) =>
+    public void A_quorum_device_must_be_external_and_needs_an_even_number_of_hosts(string lines, string message) =>
         Assert.Contains(message, Problems($"{Valid}\n{lines}"), StringComparison.Ordinal);
 
     [Fact]
-    public void Without_addresses_only_if_told()
+    public void Addresses_are_required_unless_disabled_explicitly()
     {
         var without = string.Join(
             '\n',
@@ -142,10 +142,10 @@ public sealed class ClusterConfigTests
     [InlineData("fence ha2", "fence ha3", "there is no such node")]
     [InlineData("token = 2s", "token = 10ms", "token must be from 300ms to 60s")]
     [InlineData("name = shop", "nam = shop", "unknown setting 'nam'")]
-    public void Errors_in_the_cluster_section_are_reported(string text, string instead, string message) =>
+    public void Errors_in_the_cluster_section_are_reported(string text, string replacement, string message) =>
         Assert.Contains(
             message,
-            Problems(Valid.Replace(text, instead, StringComparison.Ordinal)),
+            Problems(Valid.Replace(text, replacement, StringComparison.Ordinal)),
             StringComparison.Ordinal
         );
 

@@ -1,6 +1,6 @@
 using Dcp.Cluster;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 using Dcp.Server.Admin;
 
 namespace Dcp.Tests.Cluster;
@@ -49,11 +49,11 @@ public sealed class ClusterViewTests
 
         Assert.True(view is { Quorum: true, Coordinator: "ha2", Fencing: true, Maintenance: false });
         Assert.Equal([new NodeView("ha1", false, true, null), new NodeView("ha2", true, false, "1")], view.Nodes);
-        Assert.Equal("ha2", view.HostOf("pooler"));
-        Assert.Equal("ha2", view.HostOf("vip1"));
-        Assert.Null(view.HostOf("vip2"));
-        Assert.Null(view.HostOf("vip3"));
-        Assert.Equal("ha2", view.HostOf("vip4"));
+        Assert.Equal("ha2", view.FindHost("pooler"));
+        Assert.Equal("ha2", view.FindHost("vip1"));
+        Assert.Null(view.FindHost("vip2"));
+        Assert.Null(view.FindHost("vip3"));
+        Assert.Equal("ha2", view.FindHost("vip4"));
     }
 
     [Theory]
@@ -63,15 +63,15 @@ public sealed class ClusterViewTests
     [InlineData("ha2", "maintenance-mode=\"false\"", "maintenance-mode=\"true\"", "the cluster is in maintenance mode")]
     [InlineData("ha2", "id=\"2\" online", "id=\"2\" standby=\"true\" online", "ha2 is in standby")]
     [InlineData("ha2", "id=\"pooler\"", "id=\"other\"", "dcp is not running on ha2")]
-    public void An_address_is_sent_only_where_it_can_be(string to, string was, string becomes, string? why)
+    public void An_address_is_sent_only_where_it_can_be(string to, string before, string after, string? reason)
     {
-        var sample = was.Length == 0 ? Sample : Sample.Replace(was, becomes, StringComparison.Ordinal);
-        var said = ClusterControl.WhyNotTo(to, ClusterView.Parse(sample));
+        var sample = before.Length == 0 ? Sample : Sample.Replace(before, after, StringComparison.Ordinal);
+        var actualReason = ClusterControl.GetMoveBlocker(to, ClusterView.Parse(sample));
 
-        if (why is null)
-            Assert.Null(said);
+        if (reason is null)
+            Assert.Null(actualReason);
         else
-            Assert.StartsWith(why, said, StringComparison.Ordinal);
+            Assert.StartsWith(reason, actualReason, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed class ClusterViewTests
             ],
         };
 
-        Assert.Equal(best, ClusterControl.BestHost("ha1", view));
+        Assert.Equal(best, ClusterControl.FindBestHost("ha1", view));
 
         static ResourceView Runs(string name, string node) =>
             new(name, node, true, false, null) { IsVip = name != "pooler" };
@@ -112,7 +112,7 @@ public sealed class ClusterViewTests
         PacemakerManager manager = new([
             .. Enumerable.Range(1, 5).Select(i => System.Net.IPAddress.Parse($"10.77.0.{i}")),
         ]);
-        var holdings = manager.Of(ClusterView.Parse(Sample));
+        var holdings = manager.From(ClusterView.Parse(Sample));
 
         Assert.Equal(
             [

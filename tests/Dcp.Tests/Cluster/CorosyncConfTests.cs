@@ -58,7 +58,7 @@ public sealed class CorosyncConfTests
     }
 
     [Fact]
-    public void A_token_that_a_busy_host_would_miss_is_refused() =>
+    public void A_token_that_a_busy_host_would_miss_is_rejected() =>
         Assert.Throws<ClusterInputException>(() => CorosyncTiming.For(2, 100));
 
     [Fact]

@@ -11,8 +11,8 @@ public sealed class CorosyncLinkTests
         Handler handler = new();
         await using CorosyncLink link = new("dcp-test", handler, TimeProvider.System);
         link.Post(() => throw new InvalidOperationException("one"));
-        var other = ((IGroupLink)link).AskAsync(() => 7);
-        var failing = ((IGroupLink)link).AskAsync<int>(() => throw new InvalidOperationException("two"));
+        var other = ((IGroupLink)link).InvokeAsync(() => 7);
+        var failing = ((IGroupLink)link).InvokeAsync<int>(() => throw new InvalidOperationException("two"));
         link.Start();
 
         Assert.Equal(7, await other);
@@ -24,14 +24,14 @@ public sealed class CorosyncLinkTests
     {
         internal List<string> Failures { get; } = [];
 
-        public void Connected(int node) { }
+        public void OnConnected(int node) { }
 
-        public void Receive(GroupEvent happened) { }
+        public void Receive(GroupEvent groupEvent) { }
 
-        public void Lost(string why) { }
+        public void OnDisconnected(string reason) { }
 
-        public void Failed(Exception exception) => Failures.Add(exception.Message);
+        public void OnError(Exception exception) => Failures.Add(exception.Message);
 
-        public void Tick() { }
+        public void OnTick() { }
     }
 }

@@ -10,7 +10,7 @@ namespace Dcp.Tests.Cluster;
 public sealed class DatabaseProbeTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("dcp-probe-").FullName;
-    private readonly HandClock _clock = new();
+    private readonly ManualTimerClock _clock = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -21,9 +21,9 @@ public sealed class DatabaseProbeTests : IDisposable
     [InlineData("localhost")]
     public async Task A_slow_database_is_not_a_lost_one(string host)
     {
-        var (reaches, database) = await AskAsync(host);
+        var (reaches, database) = await StartProbeAsync(host);
         using var _ = database;
-        await _clock.PassAsync(TimeSpan.FromSeconds(2));
+        await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         await database.SendAsync("N"u8.ToArray(), Cancellation);
 
@@ -35,20 +35,20 @@ public sealed class DatabaseProbeTests : IDisposable
     [Fact]
     public async Task A_silent_database_is_lost()
     {
-        var (reaches, database) = await AskAsync("127.0.0.1");
+        var (reaches, database) = await StartProbeAsync("127.0.0.1");
         using var _ = database;
 
-        (await _clock.PassAsync(TimeSpan.FromSeconds(2)))();
+        (await _clock.AdvanceAsync(TimeSpan.FromSeconds(2)))();
 
         Assert.False(await reaches);
     }
 
     [Fact]
-    public async Task An_answer_counts_even_if_the_host_was_too_busy_to_read_it()
+    public async Task A_response_counts_even_if_the_host_was_too_busy_to_read_it()
     {
-        var (reaches, database) = await AskAsync(_folder);
+        var (reaches, database) = await StartProbeAsync(_folder);
         using var _ = database;
-        var expire = await _clock.PassAsync(TimeSpan.FromSeconds(2));
+        var expire = await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
 
         await database.SendAsync("N"u8.ToArray(), Cancellation);
         expire();
@@ -57,7 +57,7 @@ public sealed class DatabaseProbeTests : IDisposable
     }
 
     /// <summary>Starts the check, and returns when the database has its request.</summary>
-    private async Task<(Task<bool> Reaches, Socket Database)> AskAsync(string host)
+    private async Task<(Task<bool> Reaches, Socket Database)> StartProbeAsync(string host)
     {
         EndPoint address =
             host == _folder
@@ -67,7 +67,9 @@ public sealed class DatabaseProbeTests : IDisposable
         listener.Bind(address);
         listener.Listen();
         var port = (listener.LocalEndPoint as IPEndPoint)?.Port ?? 5432;
-        var config = ConfigText.Good($"[databases]\nd = host={host} port={port} user=u\n[pgbouncer]\nauth_type = any");
+        var config = ConfigText.LoadValid(
+            $"[databases]\nd = host={host} port={port} user=u\n[pgbouncer]\nauth_type = any"
+        );
 
         var reaches = PoolerEndPoint.ReachesDatabaseAsync(config, _clock);
         var database = await listener.AcceptAsync(Cancellation);
@@ -76,7 +78,7 @@ public sealed class DatabaseProbeTests : IDisposable
     }
 
     /// <summary>Timers that any thread may start, and that only the test fires.</summary>
-    private sealed class HandClock : TimeProvider
+    private sealed class ManualTimerClock : TimeProvider
     {
         private readonly Channel<(TimeSpan Due, Action Fire)> _timers = Channel.CreateUnbounded<(TimeSpan, Action)>();
 
@@ -87,7 +89,7 @@ public sealed class DatabaseProbeTests : IDisposable
         }
 
         /// <summary>Fires timers up to this length until a longer one starts, and returns its action.</summary>
-        internal async Task<Action> PassAsync(TimeSpan time)
+        internal async Task<Action> AdvanceAsync(TimeSpan time)
         {
             while (true)
             {

@@ -8,20 +8,25 @@ public sealed class DrillTests
     [Fact]
     public void A_summary_has_the_median_and_the_sums_of_each_fault()
     {
-        var move = DrillSummary.Of([Round("move", 30), Round("cut", 9), Round("move", 10), Round("move", 20, "oh")])[0];
+        var move = DrillSummary.From([
+            CreateRound("move", 30),
+            CreateRound("cut", 9),
+            CreateRound("move", 10),
+            CreateRound("move", 20, "oh"),
+        ])[0];
 
         Assert.Equal(new DrillSummary("move", 3, 10, 20, 30, 3, 0, 0, 1), move);
     }
 
     [Fact]
     public void A_median_of_two_is_between_them() =>
-        Assert.Equal(15, DrillSummary.Of([Round("move", 10), Round("move", 20)])[0].MedianMs);
+        Assert.Equal(15, DrillSummary.From([CreateRound("move", 10), CreateRound("move", 20)])[0].MedianMs);
 
     [Fact]
     public void A_violation_is_listed_with_its_round()
     {
-        DrillRound[] rounds = [Round("move", 10, "two hosts answered")];
-        DrillReport report = new(2, 1000, 0, DrillSummary.Of(rounds), rounds);
+        DrillRound[] rounds = [CreateRound("move", 10, "two hosts answered")];
+        DrillReport report = new(2, 1000, 0, DrillSummary.From(rounds), rounds);
 
         Assert.True(report.HasViolations);
         Assert.Contains("VIOLATION move (ha1): two hosts answered", report.ToText(), StringComparison.Ordinal);
@@ -59,7 +64,7 @@ public sealed class DrillTests
         Assert.Throws<ClusterInputException>(() => DrillFaultNames.Parse("flood"));
     }
 
-    private static DrillRound Round(string fault, double outage, params string[] violations) =>
+    private static DrillRound CreateRound(string fault, double outage, params string[] violations) =>
         new()
         {
             Fault = fault,

@@ -13,7 +13,7 @@ public sealed class InheritedSocketsTests
         IPEndPoint six = new(IPAddress.IPv6Any, 6432);
         UnixDomainSocketEndPoint path = new("/run/a=b/.s.PGSQL.6432");
 
-        var read = InheritedSockets.Parse(InheritedSockets.Write([(four, 7), (six, 8), (path, 9)]));
+        var read = InheritedSockets.Parse(InheritedSockets.Serialize([(four, 7), (six, 8), (path, 9)]));
 
         Assert.Equal(7, read["0.0.0.0:6432"]);
         Assert.Equal(8, read["[::]:6432"]);

@@ -17,7 +17,7 @@ public sealed class LabConfigTests
         var (cluster, wrong) = ClusterConfigReader.Read(config);
 
         Assert.Empty(wrong);
-        Assert.Equal(LabPlan.VipsOf(info), cluster!.Vips.Select(vip => vip.Address));
+        Assert.Equal(LabPlan.GetVips(info), cluster!.Vips.Select(vip => vip.Address));
         Assert.Equal(LabPlan.NodeNames(nodes), cluster.Fencing.Select(device => device.Node));
     }
 }

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Net.Sockets;
 using Dcp.Cluster.Agents;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 using Dcp.Tests.Hosting;
 using Dcp.Wire;
 
@@ -24,19 +24,19 @@ public sealed class PoolerRecordTests : IDisposable
     {
         PoolerRecord record = new(_scratch, "pooler");
         record.Write(42, "/run/dcp/.s.PGSQL.6432");
-        record.IsSilent = true;
+        record.IsUnresponsive = true;
         record.DatabaseState = "0";
 
-        Assert.Equal(42, record.Process);
-        Assert.Equal("/run/dcp/.s.PGSQL.6432", PoolerRecord.AnySocket(_scratch));
-        Assert.True(PoolerRecord.AnyIsSilent(_scratch) && PoolerRecord.AnyLostDatabase(_scratch));
-        record.IsSilent = false;
-        Assert.False(PoolerRecord.AnyIsSilent(_scratch));
+        Assert.Equal(42, record.ProcessId);
+        Assert.Equal("/run/dcp/.s.PGSQL.6432", PoolerRecord.FindSocket(_scratch));
+        Assert.True(PoolerRecord.IsAnyUnresponsive(_scratch) && PoolerRecord.HasAnyLostDatabase(_scratch));
+        record.IsUnresponsive = false;
+        Assert.False(PoolerRecord.IsAnyUnresponsive(_scratch));
 
-        record.Forget();
-        Assert.Null(record.Process);
-        Assert.Null(PoolerRecord.AnySocket(_scratch));
-        Assert.False(PoolerRecord.AnyLostDatabase(_scratch));
+        record.Delete();
+        Assert.Null(record.ProcessId);
+        Assert.Null(PoolerRecord.FindSocket(_scratch));
+        Assert.False(PoolerRecord.HasAnyLostDatabase(_scratch));
         Assert.Empty(Directory.GetFiles(_scratch));
     }
 
@@ -45,10 +45,10 @@ public sealed class PoolerRecordTests : IDisposable
     {
         PoolerRecord record = new(Path.Combine(_scratch, "removed"), "pooler");
 
-        record.IsSilent = false;
-        record.Forget();
+        record.IsUnresponsive = false;
+        record.Delete();
 
-        Assert.Equal((null, null, 0, false), (record.Process, record.Socket, record.Port, record.IsSilent));
+        Assert.Equal((null, null, 0, false), (record.ProcessId, record.Socket, record.Port, record.IsUnresponsive));
     }
 
     [Fact]
@@ -84,13 +84,13 @@ public sealed class PoolerRecordTests : IDisposable
         using Socket console = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         console.Bind(new UnixDomainSocketEndPoint($"{_scratch}/.s.PGSQL.6432"));
         console.Listen();
-        var answered = AnswerAsync(console);
+        var answered = RespondAsync(console);
 
         Assert.Equal(OcfCode.Success, await RunAsync("pooler", "monitor", file));
 
         await answered;
         PoolerRecord record = new(_scratch, "test");
-        Assert.Equal((dcp.Id, 6432), (record.Process, record.Port));
+        Assert.Equal((dcp.Id, 6432), (record.ProcessId, record.Port));
         ProcessSignal.Send(-dcp.Id, ProcessSignal.Kill);
     }
 
@@ -128,14 +128,14 @@ public sealed class PoolerRecordTests : IDisposable
     }
 
     /// <summary>Answers the login and the query of one client.</summary>
-    private static async Task AnswerAsync(Socket console)
+    private static async Task RespondAsync(Socket console)
     {
         using var client = await console.AcceptAsync();
-        ArrayBufferWriter<byte> answer = new();
-        BackendMessages.WriteAuthenticationOk(answer);
-        BackendMessages.WriteReadyForQuery(answer, TransactionStatus.Idle);
-        BackendMessages.WriteReadyForQuery(answer, TransactionStatus.Idle);
-        await client.SendAsync(answer.WrittenMemory);
+        ArrayBufferWriter<byte> response = new();
+        BackendMessages.WriteAuthenticationOk(response);
+        BackendMessages.WriteReadyForQuery(response, TransactionStatus.Idle);
+        BackendMessages.WriteReadyForQuery(response, TransactionStatus.Idle);
+        await client.SendAsync(response.WrittenMemory);
         while (await client.ReceiveAsync(new byte[1000]) > 0) { }
     }
 

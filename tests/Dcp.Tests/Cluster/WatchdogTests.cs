@@ -1,4 +1,4 @@
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Tests.Cluster;
 
@@ -6,7 +6,7 @@ namespace Dcp.Tests.Cluster;
 public sealed class WatchdogTests
 {
     /// <summary>Parts of Debian's file, with a change of the administrator's.</summary>
-    private const string Theirs = """
+    private const string DistributionFile = """
         # Whether to enable the pacemaker integration.
         #
         SBD_PACEMAKER=yes
@@ -16,7 +16,7 @@ public sealed class WatchdogTests
 
         """;
 
-    private const string OfRelease010 = """
+    private const string Release010File = """
         # Written by 'dcp cluster join'.
         SBD_PACEMAKER=yes
         SBD_STARTMODE=always
@@ -37,31 +37,31 @@ public sealed class WatchdogTests
 
     [Theory]
     [InlineData("")]
-    [InlineData(Theirs)]
-    [InlineData(OfRelease010)]
-    [InlineData(Theirs + "SBD_DEVICE=/dev/sda1")]
+    [InlineData(DistributionFile)]
+    [InlineData(Release010File)]
+    [InlineData(DistributionFile + "SBD_DEVICE=/dev/sda1")]
     public void Dcps_settings_win_and_the_others_stay(string before)
     {
-        var settings = Read(Watchdog.With(before, 7));
+        var settings = Read(Watchdog.WithSettings(before, 7));
 
         Assert.Equal("yes", settings["SBD_SYNC_RESOURCE_STARTUP"]);
         Assert.Equal("7", settings["SBD_WATCHDOG_TIMEOUT"]);
         Assert.Equal("", settings.GetValueOrDefault("SBD_DEVICE", ""));
         Assert.Equal(
-            before.StartsWith(Theirs, StringComparison.Ordinal) ? "flush,crashdump" : null,
+            before.StartsWith(DistributionFile, StringComparison.Ordinal) ? "flush,crashdump" : null,
             settings.GetValueOrDefault("SBD_TIMEOUT_ACTION")
         );
     }
 
     [Theory]
     [InlineData("", "")]
-    [InlineData(Theirs, Theirs)]
-    [InlineData(OfRelease010, "")]
+    [InlineData(DistributionFile, DistributionFile)]
+    [InlineData(Release010File, "")]
     public void A_host_that_leaves_has_its_file_as_it_was(string before, string after)
     {
-        var twice = Watchdog.With(Watchdog.With(before, 7), 8);
+        var twice = Watchdog.WithSettings(Watchdog.WithSettings(before, 7), 8);
 
-        Assert.Equal(after, Watchdog.Without(twice));
-        Assert.Equal(after + "SBD_OPTS=-v\n", Watchdog.Without(twice + "SBD_OPTS=-v\n"));
+        Assert.Equal(after, Watchdog.WithoutSettings(twice));
+        Assert.Equal(after + "SBD_OPTS=-v\n", Watchdog.WithoutSettings(twice + "SBD_OPTS=-v\n"));
     }
 }

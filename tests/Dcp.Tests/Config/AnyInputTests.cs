@@ -2,15 +2,15 @@ using System.Text;
 using CsCheck;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Ini;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Config.Secrets;
-using Dcp.Server.Config.Table;
 
 namespace Dcp.Tests.Config;
 
 /// <summary>Reading a file of any content must return a model or problems, and never throw an exception.</summary>
 public sealed class AnyInputTests
 {
-    private static readonly string[] Scraps =
+    private static readonly string[] Fragments =
     [
         "[",
         "]",
@@ -57,33 +57,33 @@ public sealed class AnyInputTests
     ];
 
     private static readonly Gen<string> Mixed = Gen.OneOf(
-            Of(Scraps),
-            Of(Scraps),
+            OneOf(Fragments),
+            OneOf(Fragments),
             Gen.String[0, 4],
-            Of(SettingsTable.All).Select(s => $"\n{s.Name} = ")
+            OneOf(SettingsTable.All).Select(s => $"\n{s.Name} = ")
         )
         .Array[0, 40]
         .Select(string.Concat);
 
     [Fact]
-    public void Any_bytes_as_a_configuration()
+    public void Any_bytes_as_a_configuration_cause_no_exception()
     {
         Gen.Byte.Array[0, 300]
             .Seeded()
             .Sample(bytes =>
             {
-                if (TextFile.Decode(bytes, "any", out var at, out var wrong) is { } text)
+                if (TextFile.Decode(bytes, "any", out var errorLine, out var wrong) is { } text)
                     return ConsistentWhenLoaded(text);
                 // UTF-16 is a fault of the whole file; any other has a line.
-                return wrong.Length > 0 && at.Line > 0 != wrong.Contains("UTF-16", StringComparison.Ordinal);
+                return wrong.Length > 0 && errorLine.Line > 0 != wrong.Contains("UTF-16", StringComparison.Ordinal);
             });
     }
 
     [Fact]
-    public void Any_mixture_of_what_files_are_made_of() => Mixed.Seeded().Sample(ConsistentWhenLoaded);
+    public void Any_mix_of_configuration_fragments_causes_no_exception() => Mixed.Seeded().Sample(ConsistentWhenLoaded);
 
     [Fact]
-    public void Any_text_as_an_auth_file() =>
+    public void Any_text_as_an_auth_file_causes_no_exception() =>
         Mixed
             .Seeded()
             .Sample(text =>
@@ -94,7 +94,7 @@ public sealed class AnyInputTests
             });
 
     [Fact]
-    public void Any_bytes_as_an_auth_file() =>
+    public void Any_bytes_as_an_auth_file_cause_no_exception() =>
         Gen
             .Byte.Array.Seeded()
             .Sample(bytes =>
@@ -103,10 +103,10 @@ public sealed class AnyInputTests
             });
 
     [Fact]
-    public void Any_text_as_the_value_of_any_setting()
+    public void Any_text_as_a_setting_s_value_causes_no_exception()
     {
         Gen.Select(
-                Of(SettingsTable.All),
+                OneOf(SettingsTable.All),
                 Gen.OneOf(
                     Mixed,
                     Gen.String,
@@ -124,7 +124,7 @@ public sealed class AnyInputTests
             );
     }
 
-    private static Gen<T> Of<T>(IReadOnlyList<T> values) => Gen.Int[0, values.Count - 1].Select(i => values[i]);
+    private static Gen<T> OneOf<T>(IReadOnlyList<T> values) => Gen.Int[0, values.Count - 1].Select(i => values[i]);
 
     private static bool ConsistentWhenLoaded(string text)
     {

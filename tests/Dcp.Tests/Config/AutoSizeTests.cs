@@ -7,7 +7,7 @@ public sealed class AutoSizeTests
     private const string Transactions = "[pgbouncer]\nauth_type = any\npool_mode = transaction\n";
 
     [Fact]
-    public void A_size_steers_itself_between_bounds_of_the_database_or_of_all()
+    public void An_automatic_size_uses_the_database_s_or_the_global_bounds()
     {
         var (config, problems) = ConfigText.Load(
             Transactions
@@ -15,14 +15,14 @@ public sealed class AutoSizeTests
         );
         Assert.Empty(problems);
 
-        PoolerSettings Of(string name) => config!.SettingsOf(config!.Databases[name], "u");
-        Assert.Equal((new SizeBounds(3, 50), 50), (Of("a").AutoSize!.Value, Of("a").PoolSize));
-        Assert.Equal((new SizeBounds(5, 9), 9), (Of("b").AutoSize!.Value, Of("b").PoolSize));
-        Assert.Equal(((SizeBounds?)null, 20), (Of("c").AutoSize, Of("c").PoolSize));
+        PoolerSettings GetSettings(string name) => config!.GetSettings(config!.Databases[name], "u");
+        Assert.Equal((new SizeBounds(3, 50), 50), (GetSettings("a").AutoSize!.Value, GetSettings("a").PoolSize));
+        Assert.Equal((new SizeBounds(5, 9), 9), (GetSettings("b").AutoSize!.Value, GetSettings("b").PoolSize));
+        Assert.Equal(((SizeBounds?)null, 20), (GetSettings("c").AutoSize, GetSettings("c").PoolSize));
     }
 
     [Fact]
-    public void It_may_be_the_default_and_a_users_own_size_or_session_pooling_makes_it_fixed()
+    public void Auto_may_be_the_default_and_a_user_s_size_or_session_pooling_overrides_it()
     {
         var (config, problems) = ConfigText.Load(
             Transactions
@@ -32,26 +32,26 @@ public sealed class AutoSizeTests
         Assert.DoesNotContain(problems, problem => problem.Contains("error", StringComparison.Ordinal));
         var database = config.Databases["a"];
 
-        Assert.Equal(new SizeBounds(2, 100), config.SettingsOf(database, "any").AutoSize);
+        Assert.Equal(new SizeBounds(2, 100), config.GetSettings(database, "any").AutoSize);
         Assert.Equal(
             ((SizeBounds?)null, 7),
             (
-                config.SettingsOf(config.Databases["b"], "any").AutoSize,
-                config.SettingsOf(config.Databases["b"], "any").PoolSize
+                config.GetSettings(config.Databases["b"], "any").AutoSize,
+                config.GetSettings(config.Databases["b"], "any").PoolSize
             )
         );
         Assert.Equal(
             ((SizeBounds?)null, 100),
-            (config.SettingsOf(database, "s").AutoSize, config.SettingsOf(database, "s").PoolSize)
+            (config.GetSettings(database, "s").AutoSize, config.GetSettings(database, "s").PoolSize)
         );
         Assert.Equal(
             ((SizeBounds?)null, 4),
-            (config.SettingsOf(database, "f").AutoSize, config.SettingsOf(database, "f").PoolSize)
+            (config.GetSettings(database, "f").AutoSize, config.GetSettings(database, "f").PoolSize)
         );
     }
 
     [Fact]
-    public void A_user_may_have_a_size_that_steers_itself() =>
+    public void A_user_may_have_an_automatic_size() =>
         Assert.Equal(
             new SizeBounds(2, 100),
             ConfigText.Settings("pool_mode = transaction", "pool_size=5", "pool_size=auto").AutoSize
@@ -89,13 +89,13 @@ public sealed class AutoSizeTests
         );
 
     [Fact]
-    public void It_is_shown_as_it_is_written() =>
+    public void An_automatic_size_is_shown_as_written() =>
         Assert.Equal(
             "auto",
             Server
-                .Config.Table.SettingsTable.Find("default_pool_size")!
+                .Config.Schema.SettingsTable.Find("default_pool_size")!
                 .Format(
-                    Server.Config.Table.SettingsTable.Set(PoolerSettings.Default, "default_pool_size", "auto").Settings
+                    Server.Config.Schema.SettingsTable.Set(PoolerSettings.Default, "default_pool_size", "auto").Settings
                 )
         );
 }

@@ -6,14 +6,14 @@ namespace Dcp.Tests.Config;
 
 public sealed class CheckCommandTests
 {
-    private const string Good =
+    private const string ValidConfig =
         "[pgbouncer]\nauth_type = any\nlisten_addr = 127.0.0.1\n[databases]\na = host=x user=u\n";
 
     [Fact]
     public void A_good_file_is_code_0_and_a_summary()
     {
         using TempFolder folder = new();
-        var path = folder.Write("good.ini", Good);
+        var path = folder.Write("good.ini", ValidConfig);
 
         Assert.Equal((0, $"{path}: 0 errors, 0 warnings\n", ""), Run(path));
     }
@@ -22,7 +22,7 @@ public sealed class CheckCommandTests
     public void Warnings_are_shown_and_still_code_0()
     {
         using TempFolder folder = new();
-        var path = folder.Write("fair.ini", Good + "[pgbouncer]\nsbuf_loopcnt = 9\nresolv_conf =\n");
+        var path = folder.Write("fair.ini", ValidConfig + "[pgbouncer]\nsbuf_loopcnt = 9\nresolv_conf =\n");
 
         var (code, output, error) = Run(path);
 
@@ -39,15 +39,15 @@ public sealed class CheckCommandTests
     public void A_file_that_opens_only_the_unix_socket_is_warned_about()
     {
         using TempFolder folder = new();
-        var path = folder.Write("socket.ini", Good.Replace("listen_addr = 127.0.0.1", "listen_port = 6432"));
-        var meant = folder.Write("meant.ini", Good.Replace("listen_addr = 127.0.0.1", "listen_addr ="));
+        var path = folder.Write("socket.ini", ValidConfig.Replace("listen_addr = 127.0.0.1", "listen_port = 6432"));
+        var translated = folder.Write("meant.ini", ValidConfig.Replace("listen_addr = 127.0.0.1", "listen_addr ="));
 
         Assert.StartsWith(
             $"{path}:3: warning: dcp listens on its Unix socket only; set listen_addr = 127.0.0.1 for TCP",
             Run(path).Error,
             StringComparison.Ordinal
         );
-        Assert.Empty(Run(meant).Error);
+        Assert.Empty(Run(translated).Error);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class CheckCommandTests
         using TempFolder folder = new();
         var path = folder.Write(
             "fair.ini",
-            Good + "[pgbouncer]\nuser = no such user\nunix_socket_group = no such group\n"
+            ValidConfig + "[pgbouncer]\nuser = no such user\nunix_socket_group = no such group\n"
         );
 
         var (code, _, error) = Run(path);
@@ -70,10 +70,10 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void A_mistake_in_the_section_cluster_is_a_warning()
+    public void An_error_in_the_section_cluster_is_a_warning()
     {
         using TempFolder folder = new();
-        var path = folder.Write("fair.ini", Good + "[cluster]\nname = shop\n\"node a}b\" = 10.0.0.1\n");
+        var path = folder.Write("fair.ini", ValidConfig + "[cluster]\nname = shop\n\"node a}b\" = 10.0.0.1\n");
 
         var (code, _, error) = Run(path);
 
@@ -88,7 +88,7 @@ public sealed class CheckCommandTests
     public void Errors_are_all_shown_and_code_1()
     {
         using TempFolder folder = new();
-        var path = folder.Write("bad.ini", Good + "[pgbouncer]\nx = 1\ny = 2\n");
+        var path = folder.Write("bad.ini", ValidConfig + "[pgbouncer]\nx = 1\ny = 2\n");
 
         var (code, output, error) = Run(path);
 
@@ -103,7 +103,7 @@ public sealed class CheckCommandTests
         var users = folder.Write("users.txt", "\"a\" \"1\"\n\"b\" 2\n");
         var path = folder.Write(
             "fair.ini",
-            $"{Good}[pgbouncer]\nauth_file = {users}\nunix_socket_dir = /nonexistent\nlisten_addr = 192.0.2.77\n"
+            $"{ValidConfig}[pgbouncer]\nauth_file = {users}\nunix_socket_dir = /nonexistent\nlisten_addr = 192.0.2.77\n"
         );
 
         var (code, output, error) = Run(path);
@@ -129,7 +129,7 @@ public sealed class CheckCommandTests
     public void Json_holds_everything()
     {
         using TempFolder folder = new();
-        var path = folder.Write("bad.ini", Good + "x = host=\n");
+        var path = folder.Write("bad.ini", ValidConfig + "x = host=\n");
 
         var (code, output, error) = Run(path, "--json");
 
@@ -157,15 +157,15 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void Without_a_file_the_command_line_is_wrong() => Assert.NotEmpty(Root().Parse(["check"]).Errors);
+    public void Without_a_file_the_command_line_is_wrong() => Assert.NotEmpty(CreateRoot().Parse(["check"]).Errors);
 
-    private static RootCommand Root() => new() { CheckCommand.Create() };
+    private static RootCommand CreateRoot() => new() { CheckCommand.Create() };
 
     private static (int Code, string Output, string Error) Run(params string[] args)
     {
         using StringWriter output = new() { NewLine = "\n" };
         using StringWriter error = new() { NewLine = "\n" };
-        var code = Root()
+        var code = CreateRoot()
             .Parse(["check", .. args])
             .Invoke(new InvocationConfiguration { Output = output, Error = error });
         return (code, output.ToString(), error.ToString());

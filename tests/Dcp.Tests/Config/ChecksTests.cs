@@ -160,7 +160,7 @@ public sealed class ChecksTests
     public void The_path_of_a_unix_socket_is_measured_with_its_name()
     {
         // 13 bytes of "/.s.PGSQL.6432" and a slash: 93 make 107.
-        var fits = "@" + new string('x', Target.LongestSocketPath - "/.s.PGSQL.6432".Length - 1);
+        var fits = "@" + new string('x', Target.MaxSocketPathLength - "/.s.PGSQL.6432".Length - 1);
 
         Assert.Empty(Problems(fits));
         Assert.Equal(
@@ -179,7 +179,7 @@ public sealed class ChecksTests
     public void The_path_of_a_databases_unix_socket_is_measured_as_well() =>
         Assert.Equal(
             "t.ini:4: error: database \"a\": the path of the Unix socket is longer than 107 bytes",
-            ConfigText.OnlyProblem(
+            ConfigText.LoadSingleProblem(
                 $"[pgbouncer]\nauth_type=any\n[databases]\na = user=u host=/{new string('x', 100)}\n"
             )
         );
@@ -188,7 +188,7 @@ public sealed class ChecksTests
     public void A_database_without_host_needs_a_socket_directory() =>
         Assert.Equal(
             "t.ini:5: warning: database \"a\" has no host, and unix_socket_dir is empty: no client can use it",
-            ConfigText.OnlyProblem(
+            ConfigText.LoadSingleProblem(
                 "[pgbouncer]\nauth_type=any\nunix_socket_dir=\nlisten_addr=*\na = user=u\n".Replace(
                     "\na =",
                     "\n[databases] a =",
@@ -227,7 +227,7 @@ public sealed class ChecksTests
 
         Assert.Equal(
             "t.ini:4: warning: database \"a\": dcp cannot log in as user \"u\" with a SCRAM secret; use the plain-text password",
-            ConfigText.OnlyProblem($"[pgbouncer]\nauth_file={users}\n[databases]\na = host=x user=u\n")
+            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_file={users}\n[databases]\na = host=x user=u\n")
         );
     }
 
@@ -237,10 +237,10 @@ public sealed class ChecksTests
         using TempFolder folder = new();
         var file = folder.Write(
             "x.pem",
-            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.KeyOf(Certificates.Server)}\n"
+            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.GetKey(Certificates.Server)}\n"
         );
 
-        ConfigText.Good(
+        ConfigText.LoadValid(
             $"[pgbouncer]\nauth_type=any\nclient_tls_sslmode=require\nclient_tls_key_file={file}\nclient_tls_cert_file={file}\nserver_tls_sslmode=verify-full\nserver_tls_ca_file={file}\n[databases]\na = host=x user=u\n"
         );
     }
@@ -251,13 +251,13 @@ public sealed class ChecksTests
         using TempFolder folder = new();
         var file = folder.Write(
             "x.pem",
-            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.KeyOf(Certificates.Server)}\n"
+            $"{Certificates.Server.ExportCertificatePem()}\n{Certificates.GetKey(Certificates.Server)}\n"
         );
         File.SetUnixFileMode(file, (UnixFileMode)0b110_110_110);
 
         Assert.StartsWith(
             $"t.ini:4: warning: {file}: the private key has mode 0666",
-            ConfigText.OnlyProblem(
+            ConfigText.LoadSingleProblem(
                 $"[pgbouncer]\nauth_type=any\nclient_tls_sslmode=require\nclient_tls_key_file={file}\nclient_tls_cert_file={file}\n[databases]\na = host=x user=u\n"
             ),
             StringComparison.Ordinal
@@ -269,8 +269,8 @@ public sealed class ChecksTests
     {
         using TempFolder folder = new();
         var certificate = folder.Write("server.crt", Certificates.Server.ExportCertificatePem());
-        var key = folder.Write("server.key", Certificates.KeyOf(Certificates.Server));
-        var other = folder.Write("other.key", Certificates.KeyOf(Certificates.Client));
+        var key = folder.Write("server.key", Certificates.GetKey(Certificates.Server));
+        var other = folder.Write("other.key", Certificates.GetKey(Certificates.Client));
 
         Assert.Equal(
             $"t.ini:5: error: TLS setup failed: {other}: the private key does not match the certificate in {certificate}",
@@ -297,9 +297,9 @@ public sealed class ChecksTests
             Problem(certificate, key, "server_tls13_ciphers = nonsense")
         );
 
-        static string Problem(string certificate, string key, string more) =>
-            ConfigText.OnlyProblem(
-                $"[pgbouncer]\nauth_type = any\nclient_tls_sslmode = require\nclient_tls_key_file = {key}\nclient_tls_cert_file = {certificate}\n{more}\n[databases]\na = host=x user=u\n"
+        static string Problem(string certificate, string key, string extra) =>
+            ConfigText.LoadSingleProblem(
+                $"[pgbouncer]\nauth_type = any\nclient_tls_sslmode = require\nclient_tls_key_file = {key}\nclient_tls_cert_file = {certificate}\n{extra}\n[databases]\na = host=x user=u\n"
             );
     }
 }

@@ -16,7 +16,7 @@ public sealed class ClusterScopeTests
     [InlineData("scope=cluster pool_size=1", Cluster, "the pool size (1) is less than the number of nodes (3)")]
     [InlineData("scope=cluster", "", "requires a [cluster] section")]
     [InlineData("scope=host", Cluster, "expected node, cluster")]
-    public void Limits_that_cannot_be_shared_are_refused(string entry, string cluster, string message)
+    public void Limits_that_cannot_be_shared_are_rejected(string entry, string cluster, string message)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"[databases]\napp = host=10.0.0.9 {entry}\n[pgbouncer]\nlisten_addr = *\n{cluster}",
@@ -45,7 +45,7 @@ public sealed class ClusterScopeTests
         );
 
         Assert.Equal(["ha1", "ha2", "ha3"], config!.ClusterNodes);
-        Assert.Equal(guaranteed, SharedLimit.Of(total, config).Guaranteed);
+        Assert.Equal(guaranteed, SharedLimit.From(total, config).Guaranteed);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class ClusterScopeTests
                 StringComparison.Ordinal
             )
         );
-        Assert.Equal(0, config!.SettingsOf(config!.Databases["app"], "alice").ReserveServers);
-        Assert.Equal(5, config.SettingsOf(config.Databases["own"], "alice").ReserveServers);
+        Assert.Equal(0, config!.GetSettings(config!.Databases["app"], "alice").ReserveServers);
+        Assert.Equal(5, config.GetSettings(config.Databases["own"], "alice").ReserveServers);
     }
 }

@@ -7,14 +7,19 @@ public sealed class ConfigFileTests
 {
     [Fact]
     public void A_missing_file_is_one_error() =>
-        Assert.Equal("/nonexistent/x.ini: error: no such file", Only("/nonexistent/x.ini"));
+        Assert.Equal("/nonexistent/x.ini: error: no such file", LoadSingleProblem("/nonexistent/x.ini"));
 
     [Fact]
-    public void A_directory_is_one_error() => Assert.Equal("/tmp: error: is a directory, not a file", Only("/tmp"));
+    public void A_directory_is_one_error() =>
+        Assert.Equal("/tmp: error: is a directory, not a file", LoadSingleProblem("/tmp"));
 
     [Fact]
     public void A_file_that_fails_to_read_is_one_error() =>
-        Assert.StartsWith("/proc/self/mem: error: cannot be read: ", Only("/proc/self/mem"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "/proc/self/mem: error: cannot be read: ",
+            LoadSingleProblem("/proc/self/mem"),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     [SupportedOSPlatform("linux")]
@@ -25,24 +30,24 @@ public sealed class ConfigFileTests
         var path = folder.Write("x.ini", "");
         File.SetUnixFileMode(path, UnixFileMode.None);
 
-        Assert.Equal($"{path}: error: cannot be read: permission denied", Only(path));
+        Assert.Equal($"{path}: error: cannot be read: permission denied", LoadSingleProblem(path));
     }
 
     [Fact]
-    public void A_huge_file_is_refused_without_being_read()
+    public void A_huge_file_is_rejected_without_being_read()
     {
         using TempFolder folder = new();
         using (var huge = File.Create(folder["huge.ini"]))
             huge.SetLength(100 << 20);
         var before = GC.GetAllocatedBytesForCurrentThread();
 
-        Assert.Equal($"{folder["huge.ini"]}: error: larger than 16 MB", Only(folder["huge.ini"]));
+        Assert.Equal($"{folder["huge.ini"]}: error: larger than 16 MB", LoadSingleProblem(folder["huge.ini"]));
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
     }
 
     [Fact]
     public void A_file_without_a_length_is_read_up_to_the_limit() =>
-        Assert.Equal("/dev/zero: error: larger than 16 MB", Only("/dev/zero"));
+        Assert.Equal("/dev/zero: error: larger than 16 MB", LoadSingleProblem("/dev/zero"));
 
     [Fact]
     public void A_binary_file_is_one_error_with_its_line()
@@ -52,8 +57,14 @@ public sealed class ConfigFileTests
         File.WriteAllText(folder["utf16"], "[pgbouncer]\n", System.Text.Encoding.Unicode);
         File.WriteAllBytes(folder["latin1"], [.. "[pgbouncer]\n\nx = "u8, 0xE9, (byte)'\n']);
 
-        Assert.Equal($"{folder["zero"]}:2: error: not a text file: it contains a NUL byte", Only(folder["zero"]));
-        Assert.Equal($"{folder["utf16"]}: error: the file is UTF-16; save it as UTF-8", Only(folder["utf16"]));
+        Assert.Equal(
+            $"{folder["zero"]}:2: error: not a text file: it contains a NUL byte",
+            LoadSingleProblem(folder["zero"])
+        );
+        Assert.Equal(
+            $"{folder["utf16"]}: error: the file is UTF-16; save it as UTF-8",
+            LoadSingleProblem(folder["utf16"])
+        );
         Assert.Contains(
             $"{folder["latin1"]}:3: error: not a text file: invalid UTF-8",
             ConfigLoader.Load(folder["latin1"]).Problems.Select(problem => problem.ToString())
@@ -92,7 +103,7 @@ public sealed class ConfigFileTests
         );
     }
 
-    private static string Only(string path)
+    private static string LoadSingleProblem(string path)
     {
         var (config, problems) = ConfigLoader.Load(path);
         Assert.Null(config);

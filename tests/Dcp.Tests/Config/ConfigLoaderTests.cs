@@ -43,22 +43,22 @@ public sealed class ConfigLoaderTests
         Assert.Equal(["app", "two words"], config.Databases.Keys.Order());
         var app = config.Databases["app"];
         Assert.Equal([new Target("10.0.0.1", 26257), new Target("10.0.0.2", 26257)], app.Targets);
-        Assert.Equal(("flights", 7, new Position("t.ini", 2)), (app.DbName, config.SettingsOf(app).PoolSize, app.At));
+        Assert.Equal(("flights", 7, new Position("t.ini", 2)), (app.DbName, config.GetSettings(app).PoolSize, app.At));
         var words = config.Databases["two words"];
         Assert.Equal(
             ("app", new Secret("it's"), PoolMode.Statement, "two words"),
-            (words.User, words.Password, config.SettingsOf(words).PoolMode, words.DbName)
+            (words.User, words.Password, config.GetSettings(words).PoolMode, words.DbName)
         );
         Assert.Equal("/run/postgresql/.s.PGSQL.5432", words.Targets.Single().SocketPath);
-        Assert.Equal(9, config.SettingsOf(null, "app").MaxUserConnections);
-        Assert.Equal(TimeSpan.FromSeconds(5), config.SettingsOf(null, "app").QueryWaitTimeout);
-        Assert.Equal(SecretKind.Plain, config.Secrets.Find("app")!.Kind);
+        Assert.Equal(9, config.GetSettings(null, "app").MaxUserConnections);
+        Assert.Equal(TimeSpan.FromSeconds(5), config.GetSettings(null, "app").QueryWaitTimeout);
+        Assert.Equal(StoredSecretKind.Plain, config.Secrets.Find("app")!.Kind);
     }
 
     [Fact]
     public void The_fallback_serves_every_name_without_an_entry_but_the_consoles()
     {
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             "[databases]\nown = host=a user=u\n* = host=b user=u\n[pgbouncer]\nauth_type=any\n"
         );
 
@@ -72,7 +72,7 @@ public sealed class ConfigLoaderTests
     [Fact]
     public void Without_a_fallback_an_unknown_database_is_not_found() =>
         Assert.Null(
-            ConfigText.Good("[databases]\nown = host=a user=u\n[pgbouncer]\nauth_type=any\n").FindDatabase("other")
+            ConfigText.LoadValid("[databases]\nown = host=a user=u\n[pgbouncer]\nauth_type=any\n").FindDatabase("other")
         );
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class ConfigLoaderTests
         Assert.Equal(
             "one",
             ConfigText
-                .Good("[databases]\n* = host=a dbname=one user=u\n[pgbouncer]\nauth_type=any\n")
+                .LoadValid("[databases]\n* = host=a dbname=one user=u\n[pgbouncer]\nauth_type=any\n")
                 .FindDatabase("x")!
                 .DbName
         );
@@ -88,7 +88,7 @@ public sealed class ConfigLoaderTests
     [Fact]
     public void Without_host_the_unix_socket_directory_is_the_target_wherever_it_was_set()
     {
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             "[databases]\na = user=u port=1\n[pgbouncer]\nauth_type=any\nunix_socket_dir=@dcp\n"
         );
 
@@ -101,7 +101,7 @@ public sealed class ConfigLoaderTests
         Assert.Equal(
             [new Target("a", 1), new Target("2001:db8::1", 2)],
             ConfigText
-                .Good("[databases]\na = host=a,2001:db8::1 port=1,2 user=u\n[pgbouncer]\nauth_type=any\n")
+                .LoadValid("[databases]\na = host=a,2001:db8::1 port=1,2 user=u\n[pgbouncer]\nauth_type=any\n")
                 .Databases["a"]
                 .Targets
         );
@@ -179,17 +179,17 @@ public sealed class ConfigLoaderTests
     [Fact]
     public void Keys_of_an_entry_take_units_and_minus_one()
     {
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             "[databases]\na = host=x user=u server_lifetime=2h query_wait_timeout=2min pool_size=-1 reserve_pool=3\n[pgbouncer]\nauth_type=any\n"
         );
 
         var a = config.Databases["a"];
-        var settings = config.SettingsOf(a);
+        var settings = config.GetSettings(a);
         Assert.Equal(
             (TimeSpan.FromHours(2), TimeSpan.FromMinutes(2)),
             (settings.ServerLifetime, settings.QueryWaitTimeout)
         );
-        Assert.Equal((false, 3), (a.Own.Has("pool_size"), settings.ReservePoolSize));
+        Assert.Equal((false, 3), (a.Overrides.Has("pool_size"), settings.ReservePoolSize));
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class ConfigLoaderTests
         Assert.DoesNotContain(
             "hunter2",
             ConfigText
-                .Good("[databases]\na = host=x user=u password=hunter2\n[pgbouncer]\nauth_type=any\n")
+                .LoadValid("[databases]\na = host=x user=u password=hunter2\n[pgbouncer]\nauth_type=any\n")
                 .Databases["a"]
                 .ToString(),
             StringComparison.Ordinal
@@ -221,11 +221,11 @@ public sealed class ConfigLoaderTests
     [InlineData("password=new", false)]
     public void Servers_are_kept_unless_what_they_depend_on_changed(string change, bool kept)
     {
-        var before = Only("");
+        var before = LoadSingleDatabase("");
 
-        Assert.Equal(kept, Only(change).KeepsServersOf(before));
+        Assert.Equal(kept, LoadSingleDatabase(change).CanReuseServersOf(before));
 
-        static DatabaseConfig Only(string keys) =>
+        static DatabaseConfig LoadSingleDatabase(string keys) =>
             ConfigText.Load($"[databases]\na = host=x user=u {keys}\n[pgbouncer]\nauth_type=any\n").Config!.Databases[
                 "a"
             ];
@@ -236,7 +236,7 @@ public sealed class ConfigLoaderTests
     {
         var (_, problems) = ConfigText.Load("[pgbouncer]\n" + string.Concat(Enumerable.Repeat("bad line\n", 5_000)));
 
-        Assert.Equal(ProblemList.Most + 1, problems.Length);
+        Assert.Equal(ProblemList.MaxProblems + 1, problems.Length);
         Assert.Contains(problems, p => p.Contains("more problems", StringComparison.Ordinal));
     }
 }

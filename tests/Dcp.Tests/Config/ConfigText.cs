@@ -6,7 +6,7 @@ namespace Dcp.Tests.Config;
 internal static class ConfigText
 {
     /// <summary>Settings with which a configuration has nothing to be said about it.</summary>
-    public const string Quiet = "auth_type = any";
+    public const string MinimalSettings = "auth_type = any";
 
     public static (DcpConfig? Config, string[] Problems) Load(string text)
     {
@@ -15,7 +15,7 @@ internal static class ConfigText
     }
 
     /// <summary>A configuration that must be without errors and warnings.</summary>
-    public static DcpConfig Good(string text)
+    public static DcpConfig LoadValid(string text)
     {
         var (config, problems) = Load(text);
         Assert.Empty(problems);
@@ -26,10 +26,12 @@ internal static class ConfigText
     public static PoolerSettings Settings(string global, string database = "", string user = "")
     {
         var users = user.Length > 0 ? $"[users]\nu = {user}\n" : "";
-        var (config, _) = Load($"[pgbouncer]\n{Quiet}\n{global}\n[databases]\nd = host=x user=u {database}\n{users}");
-        return config!.SettingsOf(config!.Databases["d"], "u");
+        var (config, _) = Load(
+            $"[pgbouncer]\n{MinimalSettings}\n{global}\n[databases]\nd = host=x user=u {database}\n{users}"
+        );
+        return config!.GetSettings(config!.Databases["d"], "u");
     }
 
     /// <summary>The one problem of a configuration.</summary>
-    public static string OnlyProblem(string text) => Assert.Single(Load(text).Problems);
+    public static string LoadSingleProblem(string text) => Assert.Single(Load(text).Problems);
 }

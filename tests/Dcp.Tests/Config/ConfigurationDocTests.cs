@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
-using Dcp.Tests.Tidy;
+using Dcp.Server.Config.Schema;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Config;
 
@@ -17,7 +17,7 @@ public sealed partial class ConfigurationDocTests
     ];
 
     /// <summary>Long forms of what a value may be, which the page explains once.</summary>
-    private static readonly (string Long, string Short)[] s_kinds =
+    private static readonly (string Long, string Abbreviate)[] s_kinds =
     [
         (", or -1 for the default", ""),
         (", or a comma-separated list with one port per host", ""),
@@ -67,31 +67,31 @@ public sealed partial class ConfigurationDocTests
     [Theory]
     [MemberData(nameof(Parts))]
     public void The_page_has_every_setting_with_its_default_and_its_meaning(string part) =>
-        GeneratedPart.Check("docs/settings.md", part, Table(part));
+        GeneratedPart.Check("docs/settings.md", part, FormatTable(part));
 
-    private static string Table(string part) =>
+    private static string FormatTable(string part) =>
         part switch
         {
-            "databases" => Keys(DatabaseKeys.All),
-            "users" => Keys(UserKeys.All),
-            "checks" => Keys(
+            "databases" => FormatKeys(DatabaseKeys.All),
+            "users" => FormatKeys(UserKeys.All),
+            "checks" => FormatKeys(
                 CheckKeys.For<TargetEntry>(target => target.Check, (target, _) => target),
-                isOfCheck: true
+                isHealthCheck: true
             ),
-            "peers" => Keys(PeerKeys.All),
-            "frontend" => Keys(FrontendKeys.All),
-            "server" => Keys(TargetKeys.All),
-            "web" => Keys(WebKeys.All),
-            "metrics" => Keys(MetricsKeys.All),
-            "no effect" => WithoutEffect(),
+            "peers" => FormatKeys(PeerKeys.All),
+            "frontend" => FormatKeys(FrontendKeys.All),
+            "server" => FormatKeys(TargetKeys.All),
+            "web" => FormatKeys(WebKeys.All),
+            "metrics" => FormatKeys(MetricsKeys.All),
+            "no effect" => FormatIgnoredSettings(),
             _ => Settings(part),
         };
 
     /// <summary>By what a reader wants to do; in the order of the code, which begins with what matters most.</summary>
-    private static string PartOf(Setting setting) =>
+    private static string GetSection(Setting setting) =>
         setting.Name switch
         {
-            _ when setting.NoEffect is not null => "no effect",
+            _ when setting.NoEffectReason is not null => "no effect",
             var name when name.Contains("tls", StringComparison.Ordinal) => "TLS",
             "logfile" or "verbose" or "stats_period" or "track_statements" => "log",
             ['l', 'o', 'g', '_', ..] or ['s', 'y', 's', 'l', 'o', 'g', ..] => "log",
@@ -112,47 +112,49 @@ public sealed partial class ConfigurationDocTests
                 .Concat(ProcessSettings.All)
                 .Concat(NetworkSettings.All)
                 .Concat(PeerSettings.All)
-            where PartOf(setting) == part
+            where GetSection(setting) == part
             let value = setting.Default is { Length: > 0 } text ? $"`{text}`" : ""
-            let restart = setting.Changeable ? "" : " *(restart)*"
-            select $"<a id=\"{setting.Name}\"></a>`{setting.Name}` | {Short(setting.Allowed)} | {value} | "
+            let restart = setting.IsChangeable ? "" : " *(restart)*"
+            select $"<a id=\"{setting.Name}\"></a>`{setting.Name}` | {Abbreviate(setting.Allowed)} | {value} | "
                 + $"{Text(setting)}{restart}"
         );
 
-    private static string WithoutEffect() =>
+    private static string FormatIgnoredSettings() =>
         GeneratedPart.Table(
             "setting | reason",
             from setting in SettingsTable.All
-            where setting.NoEffect is not null
-            group $"`{setting.Name}`" by setting.NoEffect into alike
+            where setting.NoEffectReason is not null
+            group $"`{setting.Name}`" by setting.NoEffectReason into alike
             select $"{string.Join(", ", alike)} | {alike.Key}"
         );
 
     /// <summary>Keys with the same meaning, such as those that replace a setting, share a row.</summary>
-    private static string Keys<TModel>(IEnumerable<Key<TModel>> keys, bool isOfCheck = false)
+    private static string FormatKeys<TModel>(IEnumerable<Key<TModel>> keys, bool isHealthCheck = false)
         where TModel : class =>
         GeneratedPart.Table(
             "key | type | description",
             from key in keys
-            where isOfCheck || !s_checkKeys.Contains(key.Name)
+            where isHealthCheck || !s_checkKeys.Contains(key.Name)
             group key by Text(key) into alike
             let names = alike.Select(key => $"`{key.Name}`")
-            let takes = alike.Select(key => Short(key.Allowed)).Distinct().ToArray()
+            let takes = alike.Select(key => Abbreviate(key.Allowed)).Distinct().ToArray()
             select $"{string.Join(", ", names)} | {(takes is [var one] ? one : "varies")} | {alike.Key}"
         );
 
     /// <summary>Pages that it names become links.</summary>
     private static string Text<TModel>(Key<TModel> key)
-        where TModel : class => Page().Replace(key.Meaning, page => $"[{Title(page.Value)}]({page.Groups[1]}.md)");
+        where TModel : class =>
+        PageRegex().Replace(key.Description, page => $"[{Title(page.Value)}]({page.Groups[1]}.md)");
 
     private static string Title(string page) => Repository.Read(page).Split('\n')[0].TrimStart('#', ' ');
 
-    private static string Short(string allowed) =>
-        Bytes().Replace(s_kinds.Aggregate(allowed, (text, kind) => text.Replace(kind.Long, kind.Short)), "size");
+    private static string Abbreviate(string allowed) =>
+        BytesRegex()
+            .Replace(s_kinds.Aggregate(allowed, (text, kind) => text.Replace(kind.Long, kind.Abbreviate)), "size");
 
     [GeneratedRegex(@"docs/([\w-]+)\.md")]
-    private static partial Regex Page();
+    private static partial Regex PageRegex();
 
     [GeneratedRegex("^[0-9]+ to [0-9]+ bytes, .*GB$")]
-    private static partial Regex Bytes();
+    private static partial Regex BytesRegex();
 }

@@ -15,11 +15,15 @@ public sealed class EntryAddressTests
     [InlineData("a_ro = host=x dbname=a listen=*:5001\n* = host=y listen=*:5001", "b", "b")]
     [InlineData("a_ro = host=x dbname=a virtual_clusters=* listen=*:5001", "acme.a", "acme.a_ro")]
     [InlineData("a_ro = host=x dbname=a listen=*:5001", "acme.a", null)]
-    public void A_client_gets_the_entry_with_the_name_or_with_the_database(string entries, string asked, string? entry)
+    public void A_client_gets_the_entry_with_the_name_or_with_the_database(
+        string entries,
+        string requested,
+        string? entry
+    )
     {
         var address = Load(entries).Addresses[new BindAddress("*", 5001)];
 
-        Assert.Equal(entry, address.Find(asked));
+        Assert.Equal(entry, address.Find(requested));
     }
 
     [Theory]
@@ -71,12 +75,12 @@ public sealed class EntryAddressTests
     public void Addresses_and_names_that_collide_are_reported(string entries, string problem) =>
         Assert.Equal(
             problem,
-            ConfigText.OnlyProblem($"[pgbouncer]\nauth_type = any\nlisten_addr = *\n[databases]\n{entries}\n")
+            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_type = any\nlisten_addr = *\n[databases]\n{entries}\n")
         );
 
     [Fact]
     public void Addresses_that_do_not_meet_are_fine() =>
-        ConfigText.Good(
+        ConfigText.LoadValid(
             "[pgbouncer]\nauth_type = any\n[databases]\n"
                 + "a = host=x user=u listen=127.0.0.1:5001,0.0.0.0:5002\n"
                 + "b = host=x user=u listen=127.0.0.2:5001,[::]:5002,[::1]:5001"

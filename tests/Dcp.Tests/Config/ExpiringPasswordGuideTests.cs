@@ -1,6 +1,6 @@
 using System.Net;
 using Dcp.Server.Config;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Config;
 
@@ -9,7 +9,7 @@ public sealed class ExpiringPasswordGuideTests
 {
     private const string Page = "docs/expiring-passwords.md";
 
-    private static readonly Sample[] s_samples = [.. Sample.Of(Page, Repository.Read(Page))];
+    private static readonly Sample[] s_samples = [.. Sample.Parse(Page, Repository.Read(Page))];
 
     [Fact]
     public void Every_entry_is_valid_and_an_IP_address_does_not_need_verify_full()

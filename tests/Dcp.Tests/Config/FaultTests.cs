@@ -13,9 +13,9 @@ public sealed class FaultTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("auth_type = hba\nauth_hba_file = /nonexistent\n")]
-    public void A_missing_file_of_users_or_rules_keeps_nobody_from_starting(string more)
+    public void A_missing_file_of_users_or_rules_does_not_prevent_a_start(string extra)
     {
-        var path = Ini($"auth_file = /nonexistent\n{more}");
+        var path = Ini($"auth_file = /nonexistent\n{extra}");
 
         var (config, problems) = ConfigLoader.Load(path);
 
@@ -24,7 +24,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void With_strict_it_does()
+    public void With_strict_a_missing_file_prevents_the_start()
     {
         var (config, problems) = ConfigLoader.Load(Ini("auth_file = /nonexistent\nstrict = 1\n"));
 
@@ -33,7 +33,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void Users_stay_when_their_file_is_gone_at_a_reload()
+    public void Users_stay_when_their_file_is_removed_at_a_reload()
     {
         var users = _folder.Write("users.txt", "\"a\" \"1\"\n");
         var path = Ini($"auth_file = {users}\n");
@@ -44,7 +44,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void Lines_that_are_not_UTF8_are_left_out()
+    public void Lines_that_are_not_UTF8_are_skipped()
     {
         var users = _folder["users.txt"];
         File.WriteAllBytes(users, Encoding.Latin1.GetBytes("; Größe\n\"a\" \"1\"\n\"b\" \"ß\"\n\"c\" \"1\"\n"));

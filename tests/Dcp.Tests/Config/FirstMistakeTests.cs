@@ -19,7 +19,7 @@ public sealed class FirstMistakeTests
     [InlineData("a = host=127.0.0.2 port=6432 user=u", "127.0.0.1", 0)]
     [InlineData("a = host=db port=6432 user=u", "*", 0)]
     [InlineData("a = host=127.0.0.1 user=u", "*", 0)]
-    public void An_entry_that_leads_back_to_itself_is_named(string entries, string address, int loops) =>
+    public void An_entry_that_leads_back_to_itself_is_reported(string entries, string address, int loops) =>
         Assert.Equal(
             loops,
             Load(entries, $"listen_addr = {address}")
@@ -30,7 +30,7 @@ public sealed class FirstMistakeTests
     [InlineData("a = host=db\nb = host=db", 1)]
     [InlineData("a = host=db user=dcp_auth password=x", 0)]
     [InlineData("a = host=/run/postgresql", 0)]
-    public void An_auth_user_without_a_password_is_named_once(string entries, int warnings) =>
+    public void An_auth_user_without_a_password_is_reported_once(string entries, int warnings) =>
         Assert.Equal(
             warnings,
             Load(entries, "auth_user = dcp_auth")
@@ -38,5 +38,5 @@ public sealed class FirstMistakeTests
         );
 
     private static string[] Load(string entries, string setting) =>
-        ConfigText.Load($"[databases]\n{entries}\n[pgbouncer]\n{ConfigText.Quiet}\n{setting}\n").Problems;
+        ConfigText.Load($"[databases]\n{entries}\n[pgbouncer]\n{ConfigText.MinimalSettings}\n{setting}\n").Problems;
 }

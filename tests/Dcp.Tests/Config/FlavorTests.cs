@@ -10,9 +10,9 @@ public sealed class FlavorTests
         var database = Load("host=a,b flavor=cockroachdb");
 
         Assert.Equal("http://:8080/health?ready=1", database.Check.Method.ToString());
-        Assert.Equal(TimeSpan.FromSeconds(1), database.Check.Inter);
+        Assert.Equal(TimeSpan.FromSeconds(1), database.Check.Interval);
         Assert.Equal(BalanceKind.LeastConn, database.LoadBalanceHosts.Kind);
-        var settings = database.Own.Over(PoolerSettings.Default);
+        var settings = database.Overrides.ApplyTo(PoolerSettings.Default);
         Assert.Equal((TimeSpan.FromMinutes(5), 10), (settings.ServerLifetime, settings.ServerLifetimeJitter));
     }
 
@@ -23,17 +23,17 @@ public sealed class FlavorTests
             "check=off inter=3s load_balance_hosts=first server_lifetime=1h flavor=cockroachdb server_lifetime_jitter=25"
         );
 
-        Assert.False(database.Check.IsOn);
-        Assert.Equal(TimeSpan.FromSeconds(3), database.Check.Inter);
+        Assert.False(database.Check.IsEnabled);
+        Assert.Equal(TimeSpan.FromSeconds(3), database.Check.Interval);
         Assert.Equal(BalanceKind.First, database.LoadBalanceHosts.Kind);
-        var settings = database.Own.Over(PoolerSettings.Default);
+        var settings = database.Overrides.ApplyTo(PoolerSettings.Default);
         Assert.Equal((TimeSpan.FromHours(1), 25), (settings.ServerLifetime, settings.ServerLifetimeJitter));
     }
 
     [Theory]
     [InlineData("prefer", "http://:8080/health?ready=1")]
     [InlineData("require", "https://:8080/health?ready=1")]
-    public void A_secure_clusters_readiness_is_asked_by_TLS(string mode, string check) =>
+    public void A_secure_cluster_s_readiness_is_checked_over_TLS(string mode, string check) =>
         Assert.Equal(check, Load("flavor=cockroachdb", $"server_tls_sslmode = {mode}\n").Check.Method.ToString());
 
     [Theory]
@@ -52,10 +52,10 @@ public sealed class FlavorTests
         "server_lifetime_jitter=101%",
         "invalid value \"101%\" for server_lifetime_jitter; expected 0% to 100%"
     )]
-    public void Other_words_are_refused(string words, string problem) =>
+    public void Other_words_are_rejected(string words, string problem) =>
         Assert.Contains(
             problem,
-            ConfigText.OnlyProblem($"[pgbouncer]\nauth_type=any\n[databases]\na = user=u {words}\n"),
+            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_type=any\n[databases]\na = user=u {words}\n"),
             StringComparison.Ordinal
         );
 
@@ -67,9 +67,9 @@ public sealed class FlavorTests
     [InlineData("acme.", null, null)]
     [InlineData("acme.pgbouncer", null, null)]
     [InlineData("acme.free", "acme", "free")]
-    public void A_virtual_cluster_is_named_before_the_database(string name, string? cluster, string? dbName)
+    public void A_virtual_cluster_s_name_precedes_the_database(string name, string? cluster, string? dbName)
     {
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             """
             [pgbouncer]
             auth_type = any
@@ -97,9 +97,9 @@ public sealed class FlavorTests
     [InlineData("cluster:mine/app", "cluster:mine/app")]
     [InlineData("acme.app", "acme.app")]
     [InlineData("app", "app")]
-    public void A_virtual_cluster_in_front_of_a_slash_is_the_same_one(string asked, string known)
+    public void A_virtual_cluster_in_front_of_a_slash_is_the_same_one(string requested, string expected)
     {
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             """
             [pgbouncer]
             auth_type = any
@@ -113,7 +113,7 @@ public sealed class FlavorTests
             """
         );
 
-        Assert.Equal(known, VirtualCluster.KnownName(config, asked));
+        Assert.Equal(expected, VirtualCluster.NormalizeName(config, requested));
     }
 
     [Theory]
@@ -159,7 +159,7 @@ public sealed class FlavorTests
     [InlineData("flavor=cockroachdb", false)]
     [InlineData("flavor=cockroachdb pool_mode=transaction", false)]
     [InlineData("flavor=auto", false)]
-    public void Session_pooling_that_breaks_during_a_drain_is_reported(string words, bool isTold)
+    public void Session_pooling_that_breaks_during_a_drain_is_reported(string words, bool isReported)
     {
         var problems = ConfigText
             .Load(
@@ -168,7 +168,7 @@ public sealed class FlavorTests
             .Problems;
 
         Assert.Equal(
-            isTold,
+            isReported,
             problems is [string only]
                 && only.Contains("move_sessions = 0, clients are disconnected", StringComparison.Ordinal)
         );
@@ -178,7 +178,7 @@ public sealed class FlavorTests
     [InlineData("Beta")]
     [InlineData("a_b")]
     [InlineData("-a")]
-    public void A_virtual_cluster_that_nobody_could_choose_is_refused(string cluster)
+    public void An_unselectable_virtual_cluster_is_rejected(string cluster)
     {
         var problems = ConfigText
             .Load(
@@ -194,7 +194,7 @@ public sealed class FlavorTests
 
     private static DatabaseConfig Load(string words, string settings = "") =>
         ConfigText
-            .Good(
+            .LoadValid(
                 $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n{settings}[databases]\na = host=x user=u pool_mode=transaction {words}\n"
             )
             .Databases["a"];

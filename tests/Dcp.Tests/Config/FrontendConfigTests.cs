@@ -49,7 +49,7 @@ public sealed class FrontendConfigTests
             (new BalanceChoice(BalanceKind.Random, 3), 1000, TimeSpan.FromSeconds(3)),
             (frontend.Balance, frontend.MaxConn, frontend.ConnectTimeout)
         );
-        Assert.Equal(TimeSpan.FromSeconds(30), frontend.IdleLimit);
+        Assert.Equal(TimeSpan.FromSeconds(30), frontend.IdleTimeout);
         var (one, two, three, four) = (
             frontend.Servers[0],
             frontend.Servers[1],
@@ -58,18 +58,18 @@ public sealed class FrontendConfigTests
         );
         Assert.Equal(
             (CheckMethod.Tcp, 10, TimeSpan.FromMilliseconds(500)),
-            (one.Check.Method, one.Weight, one.Check.FastInter)
+            (one.Check.Method, one.Weight, one.Check.FastInterval)
         );
         Assert.Equal(new CheckMethod(CheckKind.Http, 8080, "/health?ready=1"), two.Check.Method);
         Assert.Equal(
             (5, true, 7, true, ProxyProtocol.V2),
-            (two.Weight, two.Backup, two.MaxConn, two.CutsWhenDown, two.SendProxy)
+            (two.Weight, two.Backup, two.MaxConn, two.ClosesConnectionsWhenDown, two.SendProxy)
         );
         Assert.Equal(
             (CheckKind.Query, "select 'x'", "x", true),
             (three.Check.Method.Kind, three.Check.Query, three.Check.Expect, three.Disabled)
         );
-        Assert.Equal(("/run/postgresql/.s.PGSQL.5432", false), (four.Target.SocketPath, four.Check.IsOn));
+        Assert.Equal(("/run/postgresql/.s.PGSQL.5432", false), (four.Target.SocketPath, four.Check.IsEnabled));
     }
 
     [Theory]
@@ -94,7 +94,7 @@ public sealed class FrontendConfigTests
     [InlineData("bind = *:5433\nbalence = first\nserver a = 1.2.3.4:5", "did you mean \"balance\"?")]
     [InlineData("bind = *:5433, *:5433\nserver a = 1.2.3.4:5", "is already used by frontend")]
     [InlineData("bind = *:5433\nserver = 1.2.3.4:5", "a server needs a name")]
-    public void Mistakes_in_a_frontend_are_reported(string lines, string text)
+    public void Errors_in_a_frontend_are_reported(string lines, string text)
     {
         var (config, problems) = ConfigText.Load($"[pgbouncer]\nauth_type = any\n[frontend in]\n{lines}\n");
 
@@ -129,7 +129,7 @@ public sealed class FrontendConfigTests
     public void Hosts_of_a_database_have_policies_checks_and_roles()
     {
         var database = ConfigText
-            .Good(
+            .LoadValid(
                 "[databases]\na = host=x,y user=u load_balance_hosts=leastconn check=query check_user=c inter=1s fall=2 target_session_attrs=read-write slowstart=30s\n[pgbouncer]\nauth_type=any\n"
             )
             .Databases["a"];
@@ -140,7 +140,7 @@ public sealed class FrontendConfigTests
         );
         Assert.Equal(
             (CheckKind.Query, "c", 2, TimeSpan.FromSeconds(1)),
-            (database.Check.Method.Kind, database.Check.User, database.Check.Fall, database.Check.Inter)
+            (database.Check.Method.Kind, database.Check.User, database.Check.Fall, database.Check.Interval)
         );
     }
 }

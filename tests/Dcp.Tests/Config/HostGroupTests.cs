@@ -16,7 +16,7 @@ public sealed class HostGroupTests
             "* = host=x dbname=other"
         );
 
-        var groups = HostGroup.Of(config);
+        var groups = HostGroup.CreateAll(config);
 
         Assert.Equal(["a *", "b c e", "d"], groups.Select(Names).Order(StringComparer.Ordinal));
         Assert.Equal("w:5432", groups.Single(group => group.Entries.Count == 3).Name);
@@ -32,9 +32,9 @@ public sealed class HostGroupTests
             "d = host=y"
         );
 
-        Assert.Equal([90, 0], HostGroup.Of(config).Select(group => group.LimitOf(config.Pooler)));
+        Assert.Equal([90, 0], HostGroup.CreateAll(config).Select(group => group.GetLimit(config.Pooler)));
         var settings = config.Pooler with { MaxHostConnections = 50 };
-        Assert.Equal([50, 50], HostGroup.Of(config).Select(group => group.LimitOf(settings)));
+        Assert.Equal([50, 50], HostGroup.CreateAll(config).Select(group => group.GetLimit(settings)));
     }
 
     [Theory]
@@ -46,7 +46,7 @@ public sealed class HostGroupTests
     {
         var config = Load(one, other);
 
-        Assert.Equal(sum, Assert.Single(HostGroup.Of(config)).CountPools(config));
+        Assert.Equal(sum, Assert.Single(HostGroup.CreateAll(config)).CountMaxConnections(config));
     }
 
     private static DcpConfig Load(params string[] entries) =>

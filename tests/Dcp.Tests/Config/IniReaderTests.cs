@@ -28,11 +28,11 @@ public sealed class IniReaderTests
     [InlineData("\"two words\" = h", "a.two words=h@2")]
     [InlineData("\"with \"\"quotes\"\"\"=h", "a.with \"quotes\"=h@2")]
     [InlineData("\"=\" = h", "a.==h@2")]
-    public void Names_and_values_are_taken_apart(string line, string expected) =>
+    public void Names_and_values_are_parsed(string line, string expected) =>
         Assert.Equal([expected], Read($"[a]\n{line}"));
 
     [Fact]
-    public void A_line_may_go_on_behind_a_section() =>
+    public void A_line_may_continue_behind_a_section() =>
         Assert.Equal(["a.x=1@1", "b.y=2@2"], Read("[a] x = 1\n[b][b]   y=2\n[a] ; nothing\n"));
 
     [Theory]
@@ -63,7 +63,7 @@ public sealed class IniReaderTests
     }
 
     [Fact]
-    public void Reading_goes_on_behind_bad_lines()
+    public void Reading_continues_behind_bad_lines()
     {
         ProblemList problems = new();
 
@@ -90,7 +90,7 @@ public sealed class IniReaderTests
     }
 
     [Fact]
-    public void A_refused_section_is_one_error_whatever_stands_in_it()
+    public void A_rejected_section_is_one_error_whatever_it_contains()
     {
         ProblemList problems = new();
 
@@ -180,7 +180,7 @@ public sealed class IniReaderTests
 
         var (reader, problems) = ReadFile(folder.Write("all.ini", string.Join('\n', lines)));
 
-        Assert.Equal(IniReader.MostFiles, reader.Files.Count);
+        Assert.Equal(IniReader.MaxFiles, reader.Files.Count);
         Assert.True(problems.HasErrors);
     }
 
@@ -188,7 +188,7 @@ public sealed class IniReaderTests
 
     private static string[] Read(string text, ProblemList problems, bool mustBeClean = false)
     {
-        IniReader reader = new(problems, Refuse);
+        IniReader reader = new(problems, ValidateSection);
         reader.ReadText(text, "t.ini");
         if (mustBeClean)
             Assert.Empty(problems.ToList());
@@ -198,10 +198,10 @@ public sealed class IniReaderTests
     private static (IniReader Reader, ProblemList Problems) ReadFile(string path)
     {
         ProblemList problems = new();
-        IniReader reader = new(problems, Refuse);
+        IniReader reader = new(problems, ValidateSection);
         reader.ReadFile(path);
         return (reader, problems);
     }
 
-    private static string? Refuse(string name) => name.Length == 1 ? null : $"refused: {name}";
+    private static string? ValidateSection(string name) => name.Length == 1 ? null : $"refused: {name}";
 }

@@ -6,13 +6,13 @@ namespace Dcp.Tests.Config;
 /// <summary>The files of packaging/kubernetes fit each other, and dcp takes its own without a word.</summary>
 public sealed partial class KubernetesFilesTests
 {
-    private static readonly string s_folder = Path.Combine(Tidy.Repository.Root, "packaging", "kubernetes");
+    private static readonly string s_folder = Path.Combine(Conventions.Repository.Root, "packaging", "kubernetes");
 
     [Fact]
     public void The_configuration_fits_the_deployment()
     {
         using TempFolder folder = new();
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             Read("dcp.ini")
                 .Replace("/etc/dcp/peer.key", folder.Write("peer.key", new string('a', 64)), StringComparison.Ordinal)
                 .Replace("/run/dcp", folder.Path, StringComparison.Ordinal)
@@ -20,10 +20,10 @@ public sealed partial class KubernetesFilesTests
         );
 
         var deployment = Read("deployment.yaml");
-        var ports = ContainerPort().Matches(deployment).Select(port => int.Parse(port.Groups[1].Value, Invariant));
+        var ports = ContainerPortRegex().Matches(deployment).Select(port => int.Parse(port.Groups[1].Value, Invariant));
         Assert.Equal([config.Pooler.ListenPort, Assert.Single(config.Web!.Listen).Port, config.Pooler.PeerPort], ports);
         Assert.Contains($"name: {config.Pooler.PeerDnsName}\n", Read("peers.yaml"), StringComparison.Ordinal);
-        var grace = int.Parse(GracePeriod().Match(deployment).Groups[1].Value, Invariant);
+        var grace = int.Parse(GracePeriodRegex().Match(deployment).Groups[1].Value, Invariant);
         Assert.True(config.Pooler.ShutdownNotice < TimeSpan.FromSeconds(grace));
         Assert.True(config.Secrets.Count > 0);
     }
@@ -33,8 +33,8 @@ public sealed partial class KubernetesFilesTests
     private static string Read(string file) => File.ReadAllText(Path.Combine(s_folder, file));
 
     [GeneratedRegex("containerPort: ([0-9]+)")]
-    private static partial Regex ContainerPort();
+    private static partial Regex ContainerPortRegex();
 
     [GeneratedRegex("terminationGracePeriodSeconds: ([0-9]+)")]
-    private static partial Regex GracePeriod();
+    private static partial Regex GracePeriodRegex();
 }

@@ -1,7 +1,7 @@
 using System.Text;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Checks;
-using Dcp.Server.Config.Haproxy;
+using Dcp.Server.Config.HaproxyImport;
+using Dcp.Server.Config.Validation;
 
 namespace Dcp.Tests.Config;
 
@@ -32,7 +32,7 @@ public sealed class LargeFileTests
     {
         var few = HaproxySectionsFor(5);
         var many = HaproxySectionsFor(50);
-        Assert.Equal(few.Walks, many.Walks);
+        Assert.Equal(few.EnumerationCount, many.EnumerationCount);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class LargeFileTests
     }
 
     [Fact]
-    public void Users_of_a_cluster_whose_pools_are_too_small_to_be_shared_are_named_once()
+    public void Users_of_a_cluster_whose_pools_are_too_small_to_be_shared_are_reported_once()
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"{Head}[databases]\none = host=10.0.0.9\ntwo = host=10.0.0.9\n[users]\nalice = pool_size=1\n",
@@ -92,9 +92,14 @@ public sealed class LargeFileTests
                 $"frontend f{i}\n  bind *:{5000 + i}\n  default_backend b{i}\nbackend b{i}\n  server s 10.0.0.9:5432 check healthcheck h{i}\nhealthcheck h{i}\n  type tcp-check\n"
             );
         var sections = HaproxyFile.Read(text.ToString());
-        var (made, problems) = HaproxyImport.Translate(sections, text.ToString(), "haproxy.cfg", new ProblemList());
-        Assert.True(made is not null, string.Join('\n', problems));
-        Assert.Equal(proxies, made.Split("[frontend ").Length - 1);
+        var (created, problems) = HaproxyImporter.Translate(
+            sections,
+            text.ToString(),
+            "haproxy.cfg",
+            new ProblemList()
+        );
+        Assert.True(created is not null, string.Join('\n', problems));
+        Assert.Equal(proxies, created.Split("[frontend ").Length - 1);
         return sections;
     }
 }

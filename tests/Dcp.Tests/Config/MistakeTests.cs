@@ -30,7 +30,9 @@ public sealed class MistakeTests
     public void A_comment_behind_a_value_is_reported_alike_in_every_section(string text, string name)
     {
         var problem = Assert.Single(
-            ConfigText.Load($"[databases]\na = host=a user=u\n[pgbouncer]\n{ConfigText.Quiet}\n{text}\n").Problems
+            ConfigText
+                .Load($"[databases]\na = host=a user=u\n[pgbouncer]\n{ConfigText.MinimalSettings}\n{text}\n")
+                .Problems
         );
 
         Assert.EndsWith($"{name}: {Comment}", problem, StringComparison.Ordinal);
@@ -72,7 +74,7 @@ public sealed class MistakeTests
     [Fact]
     public void Semicolons_in_sql_and_messages_are_no_comments()
     {
-        var config = ConfigText.Good(
+        var config = ConfigText.LoadValid(
             """
             [databases]
             a = host=a user=u password='a ; b' connect_query='select 1 ; select 2'
@@ -91,10 +93,10 @@ public sealed class MistakeTests
     [Theory]
     [InlineData("pool_mode = \"session\"")]
     [InlineData("pool_mode = 'session'")]
-    public void Quotes_around_a_setting_are_left_out(string line)
+    public void Quotes_around_a_setting_are_stripped(string line)
     {
         var (config, problems) = ConfigText.Load(
-            $"[databases]\na = host=a user=u\n[pgbouncer]\n{ConfigText.Quiet}\n{line}\n"
+            $"[databases]\na = host=a user=u\n[pgbouncer]\n{ConfigText.MinimalSettings}\n{line}\n"
         );
 
         Assert.Equal(["t.ini:5: warning: pool_mode: remove the quotes around the value"], problems);
@@ -111,7 +113,9 @@ public sealed class MistakeTests
     )]
     public void An_entry_whose_database_cannot_be_reached_is_reported(string entry, string expected)
     {
-        var problem = ConfigText.OnlyProblem($"[databases]\na = user=u {entry}\n[pgbouncer]\n{ConfigText.Quiet}\n");
+        var problem = ConfigText.LoadSingleProblem(
+            $"[databases]\na = user=u {entry}\n[pgbouncer]\n{ConfigText.MinimalSettings}\n"
+        );
 
         Assert.Contains(expected, problem, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", problem, StringComparison.Ordinal);
@@ -122,7 +126,7 @@ public sealed class MistakeTests
     [InlineData("host=/var/run/a:1")]
     [InlineData("host=db.example.org,10.0.0.1 port=1")]
     public void Hosts_without_a_port_in_them_are_fine(string entry) =>
-        ConfigText.Good($"[databases]\na = user=u {entry}\n[pgbouncer]\n{ConfigText.Quiet}\n");
+        ConfigText.LoadValid($"[databases]\na = user=u {entry}\n[pgbouncer]\n{ConfigText.MinimalSettings}\n");
 
     [Theory]
     [InlineData(
@@ -134,7 +138,7 @@ public sealed class MistakeTests
         "; all is\n# commented out\n\n",
         "t.ini: error: the file contains no settings; add [databases] and [pgbouncer] sections"
     )]
-    public void Only_the_cause_is_named(string text, string expected) =>
+    public void Only_the_cause_is_reported(string text, string expected) =>
         Assert.Equal(
             expected,
             ConfigText.Load(text).Problems.First(problem => problem.Contains("error", StringComparison.Ordinal))
@@ -144,7 +148,7 @@ public sealed class MistakeTests
     public void A_mistyped_section_is_the_only_problem() =>
         Assert.Contains(
             "unknown section [pgbounce]; did you mean \"pgbouncer\"?",
-            ConfigText.OnlyProblem("[databases]\na = host=a\n[pgbounce]\nauth_file = users.txt\n"),
+            ConfigText.LoadSingleProblem("[databases]\na = host=a\n[pgbounce]\nauth_file = users.txt\n"),
             StringComparison.Ordinal
         );
 }

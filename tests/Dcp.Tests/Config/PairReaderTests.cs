@@ -16,7 +16,7 @@ public sealed class PairReaderTests
     [InlineData("a='x'b=y", "a:x|b:y")]
     [InlineData("a=x'y", "a:x'y")]
     [InlineData("a=1 a=2", "a:1|a:2")]
-    public void Pairs_are_taken_apart(string text, string expected)
+    public void Pairs_are_parsed(string text, string expected)
     {
         var pairs = PairReader.Read(text, out var wrong);
 

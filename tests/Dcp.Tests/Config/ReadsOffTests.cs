@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Config;
 
@@ -11,13 +11,13 @@ public sealed class ReadsOffTests
     [Theory]
     [InlineData("reads=off")]
     [InlineData("")]
-    public void The_entry_of_the_guide_keeps_writes_on_the_primary(string instead)
+    public void The_entry_of_the_guide_keeps_writes_on_the_primary(string replacement)
     {
-        var entry = Sample.Of(Page, Repository.Read(Page)).First().Text;
+        var entry = Sample.Parse(Page, Repository.Read(Page)).First().Text;
         Assert.Contains("reads=statement", entry, StringComparison.Ordinal);
 
         var (config, _) = ConfigText.Load(
-            entry.Replace("reads=statement", instead, StringComparison.Ordinal) + "[pgbouncer]\n"
+            entry.Replace("reads=statement", replacement, StringComparison.Ordinal) + "[pgbouncer]\n"
         );
 
         Assert.Equal(SessionAttrs.Primary, config!.Databases["app"].SessionAttrs);
@@ -33,7 +33,9 @@ public sealed class ReadsOffTests
     [InlineData("host=a,b", SessionAttrs.Any, false)]
     public void Writes_stay_on_the_primary_unless_the_entry_says_otherwise(string keys, SessionAttrs attrs, bool warns)
     {
-        var (config, problems) = ConfigText.Load($"[pgbouncer]\n{ConfigText.Quiet}\n[databases]\nd = user=u {keys}\n");
+        var (config, problems) = ConfigText.Load(
+            $"[pgbouncer]\n{ConfigText.MinimalSettings}\n[databases]\nd = user=u {keys}\n"
+        );
 
         Assert.Equal(attrs, config!.Databases["d"].SessionAttrs);
         Assert.Equal(warns, problems.Any(text => text.Contains("writes go to standbys", StringComparison.Ordinal)));

@@ -9,25 +9,25 @@ public sealed class SecretTests
         "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=";
 
     [Theory]
-    [InlineData("", SecretKind.Plain)]
-    [InlineData("secret", SecretKind.Plain)]
-    [InlineData("md545f2603610af569b6155c45067268c6b", SecretKind.Md5)]
-    [InlineData("md545F2603610AF569B6155C45067268C6B", SecretKind.Plain)]
-    [InlineData("md545f2603610af569b6155c45067268c6", SecretKind.Plain)]
-    [InlineData("md5zzf2603610af569b6155c45067268c6b", SecretKind.Plain)]
-    [InlineData(Scram, SecretKind.ScramSha256)]
-    [InlineData("SCRAM-SHA-256$", SecretKind.Plain)]
-    [InlineData("SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==", SecretKind.Plain)]
+    [InlineData("", StoredSecretKind.Plain)]
+    [InlineData("secret", StoredSecretKind.Plain)]
+    [InlineData("md545f2603610af569b6155c45067268c6b", StoredSecretKind.Md5)]
+    [InlineData("md545F2603610AF569B6155C45067268C6B", StoredSecretKind.Plain)]
+    [InlineData("md545f2603610af569b6155c45067268c6", StoredSecretKind.Plain)]
+    [InlineData("md5zzf2603610af569b6155c45067268c6b", StoredSecretKind.Plain)]
+    [InlineData(Scram, StoredSecretKind.ScramSha256)]
+    [InlineData("SCRAM-SHA-256$", StoredSecretKind.Plain)]
+    [InlineData("SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==", StoredSecretKind.Plain)]
     [InlineData(
         "SCRAM-SHA-256$0:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=",
-        SecretKind.Plain
+        StoredSecretKind.Plain
     )]
     [InlineData(
         "SCRAM-SHA-256$4096:!$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=",
-        SecretKind.Plain
+        StoredSecretKind.Plain
     )]
-    [InlineData("SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d:wfPL", SecretKind.Plain)]
-    public void A_secret_shows_its_kind(string text, SecretKind kind)
+    [InlineData("SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d:wfPL", StoredSecretKind.Plain)]
+    public void A_secret_shows_its_kind(string text, StoredSecretKind kind)
     {
         Secret secret = new(text);
 

@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Tests.Config;
 
@@ -13,7 +13,7 @@ public sealed class SettingsTableTests
     /// PgBouncer 1.26's settings in the order of its SHOW CONFIG; NR marks those that need a restart, - those without a
     /// default.
     /// </summary>
-    private const string PgBouncers = """
+    private const string PgBouncerSettings = """
         admin_users= | application_name_add_host=0 | auth_dbname- | auth_file- | auth_hba_file= | auth_ident_file-
         auth_ldap_options- | auth_query=QUERY | auth_type=md5 | auth_user- | autodb_idle_timeout=3600
         cancel_wait_timeout=10 | client_idle_timeout=0 | client_login_timeout=60 | client_tls13_ciphers-
@@ -55,7 +55,7 @@ public sealed class SettingsTableTests
     [Fact]
     public void A_file_with_every_setting_of_PgBouncer_is_read_without_an_error()
     {
-        var settings = PgBouncers
+        var settings = PgBouncerSettings
             .Split(['|', '\n'], StringSplitOptions.TrimEntries)
             .Where(setting => setting.Contains('=') && !setting.StartsWith("auth_type", StringComparison.Ordinal))
             .Select(setting => setting.Replace("QUERY", AuthQuery, StringComparison.Ordinal).Replace(" NR", ""));
@@ -66,25 +66,25 @@ public sealed class SettingsTableTests
             [users]
             alice = {User}
             [pgbouncer]
-            {ConfigText.Quiet}
+            {ConfigText.MinimalSettings}
             {string.Join('\n', settings)}
             """
         );
 
         // Some have no effect here, and dcp says so.
         Assert.All(problems, problem => Assert.Contains(": note: ", problem, StringComparison.Ordinal));
-        Assert.Equal(TimeSpan.FromSeconds(7), config!.SettingsOf(config!.Databases["app"]).QueryWaitTimeout);
-        Assert.Equal(TimeSpan.FromSeconds(6), config.SettingsOf(null, "alice").QueryWaitTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(7), config!.GetSettings(config!.Databases["app"]).QueryWaitTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(6), config.GetSettings(null, "alice").QueryWaitTimeout);
     }
 
     [Fact]
     public void Every_setting_of_pgbouncer_is_there_with_its_default_its_order_and_whether_it_can_change()
     {
-        var expected = PgBouncers
+        var expected = PgBouncerSettings
             .Split(['|', '\n'], StringSplitOptions.TrimEntries)
             .Select(s => s.Replace("QUERY", AuthQuery, StringComparison.Ordinal))
             .ToArray();
-        string[] own =
+        string[] dcpOnly =
         [
             "abandoned_timeout",
             "accept_proxy_from",
@@ -123,9 +123,9 @@ public sealed class SettingsTableTests
             "transport",
         ];
         var actual = SettingsTable
-            .All.Where(s => !own.Contains(s.Name))
+            .All.Where(s => !dcpOnly.Contains(s.Name))
             .Select(s =>
-                $"{s.Name}{(s.Default is { } text ? $"={text}" : "-")}{(s.Changeable ? "" : " NR")}".TrimEnd()
+                $"{s.Name}{(s.Default is { } text ? $"={text}" : "-")}{(s.IsChangeable ? "" : " NR")}".TrimEnd()
             );
 
         Assert.Equal(expected, actual);
@@ -148,7 +148,7 @@ public sealed class SettingsTableTests
         };
         Assert.Equal(expected, shown);
         if (shown is not null)
-            Assert.True(setting.Same(PoolerSettings.Default, setting.Apply(PoolerSettings.Default, shown)!));
+            Assert.True(setting.HasSameValue(PoolerSettings.Default, setting.Apply(PoolerSettings.Default, shown)!));
     }
 
     [Fact]
@@ -161,10 +161,10 @@ public sealed class SettingsTableTests
             var changed = OtherValues(setting)
                 .Append(key)
                 .Select(v => setting.Apply(PoolerSettings.Default, v))
-                .FirstOrDefault(c => c is not null && !setting.Same(c, PoolerSettings.Default));
+                .FirstOrDefault(c => c is not null && !setting.HasSameValue(c, PoolerSettings.Default));
 
             Assert.NotNull(changed);
-            Assert.Equal([setting], SettingsTable.Differences(PoolerSettings.Default, changed));
+            Assert.Equal([setting], SettingsTable.FindDifferences(PoolerSettings.Default, changed));
             Assert.Equal(PoolerSettings.Default, setting.Copy(PoolerSettings.Default, changed));
         }
     }
@@ -184,7 +184,7 @@ public sealed class SettingsTableTests
     [InlineData("default_pool_size", "many", SettingOutcome.BadValue)]
     [InlineData("listen_port", "1", SettingOutcome.NeedsRestart)]
     [InlineData("defaultpoolsize", "1", SettingOutcome.Unknown)]
-    public void Set_that_changes_nothing_says_why(string name, string value, SettingOutcome outcome)
+    public void Set_that_changes_nothing_reports_why(string name, string value, SettingOutcome outcome)
     {
         var change = SettingsTable.Set(PoolerSettings.Default, name, value);
 
@@ -204,15 +204,15 @@ public sealed class SettingsTableTests
             Transport = TransportChoice.Sockets,
         };
 
-        var after = SettingsTable.Reloaded(running, file);
+        var after = SettingsTable.MergeReloaded(running, file);
 
         Assert.Equal((1111, 6, TransportChoice.Auto), (after.ListenPort, after.DefaultPoolSize, after.Transport));
-        Assert.Equal(["default_pool_size"], SettingsTable.Differences(running, after).Select(s => s.Name));
+        Assert.Equal(["default_pool_size"], SettingsTable.FindDifferences(running, after).Select(s => s.Name));
     }
 
     [Fact]
     public void Settings_listed_as_without_effect_exist() =>
-        Assert.All(Supported.SettingsNamed, name => Assert.NotNull(SettingsTable.Find(name)));
+        Assert.All(UnsupportedSettings.Names, name => Assert.NotNull(SettingsTable.Find(name)));
 
     private static IEnumerable<string> OtherValues(Setting setting) =>
         [

@@ -13,7 +13,7 @@ public sealed class UserFileTests
     [InlineData("7", "/etc/dcp/certs/client.7.crt")]
     [InlineData("a..b", "/etc/dcp/certs/client.a..b.crt")]
     public void The_user_becomes_part_of_the_name(string user, string expected) =>
-        Assert.Equal(expected, UserFile.Of(Pattern, user));
+        Assert.Equal(expected, UserFile.Resolve(Pattern, user));
 
     [Theory]
     [InlineData("")]
@@ -31,14 +31,14 @@ public sealed class UserFileTests
     [InlineData("a\u202Eb")]
     [InlineData("a234567890123456789012345678901234567890123456789012345678901234")]
     public void A_name_that_could_mean_more_than_a_name_has_no_file(string user) =>
-        Assert.Null(UserFile.Of(Pattern, user));
+        Assert.Null(UserFile.Resolve(Pattern, user));
 
     [Fact]
     public void No_name_leads_out_of_the_directory() =>
         Gen
             .String.Seeded()
             .Sample(user =>
-                UserFile.Of("/certs/%u", user) is not { } file
+                UserFile.Resolve("/certs/%u", user) is not { } file
                 || (Path.GetDirectoryName(file) == "/certs" && Path.GetFullPath(file) == file && file != "/certs/")
             );
 }

@@ -24,8 +24,8 @@ public sealed class UserListTests
         Assert.Equal(["md5", "none", "plain", "says \"hi\"", "scram\"d"], users.Names.Order(StringComparer.Ordinal));
         Assert.Equal(5, users.Count);
         Assert.Equal("secret", users.Find("plain")!.Text);
-        Assert.Equal(SecretKind.Md5, users.Find("md5")!.Kind);
-        Assert.Equal(SecretKind.ScramSha256, users.Find("scram\"d")!.Kind);
+        Assert.Equal(StoredSecretKind.Md5, users.Find("md5")!.Kind);
+        Assert.Equal(StoredSecretKind.ScramSha256, users.Find("scram\"d")!.Kind);
         Assert.True(users.Find("none")!.IsEmpty);
         Assert.Equal("a\"b; #", users.Find("says \"hi\"")!.Text);
         Assert.Null(users.Find("PLAIN"));
@@ -54,7 +54,7 @@ public sealed class UserListTests
     }
 
     [Fact]
-    public void Names_and_secrets_have_a_longest_length()
+    public void Names_and_secrets_have_a_maximum_length()
     {
         Assert.Empty(Problems($"\"{new string('u', 127)}\" \"{new string('s', 65_530)}\""));
         Assert.Contains(

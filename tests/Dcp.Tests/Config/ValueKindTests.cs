@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Tests.Config;
 
@@ -86,7 +86,7 @@ public sealed class ValueKindTests
     [InlineData("client_tls_protocols", "")]
     [InlineData("client_tls_protocols", "!")]
     [InlineData("client_tls_protocols", "all,!all")]
-    public void Invalid_values_are_refused(string name, string written) =>
+    public void Invalid_values_are_rejected(string name, string written) =>
         Assert.Null(SettingsTable.Find(name)!.Apply(PoolerSettings.Default, written));
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class ValueKindTests
     [InlineData("reserve_pool", "reserve_pool_size")]
     [InlineData("xyz", null)]
     public void The_nearest_name_is_suggested(string written, string? expected) =>
-        Assert.Equal(expected, Closest.Find(written, SettingsTable.All.Select(s => s.Name)));
+        Assert.Equal(expected, NameSuggester.Find(written, SettingsTable.All.Select(s => s.Name)));
 
     [Theory]
     [InlineData("", "", 0)]
@@ -105,5 +105,5 @@ public sealed class ValueKindTests
     [InlineData("abc", "ab", 1)]
     [InlineData("kitten", "sitting", 3)]
     public void Distances_are_counted(string a, string b, int expected) =>
-        Assert.Equal(expected, Closest.Distance(a, b));
+        Assert.Equal(expected, NameSuggester.Distance(a, b));
 }

@@ -10,5 +10,5 @@ public sealed class CockroachReplicasTests
     [InlineData(new[] { "replicas 0", "replicas 0", "replicas 0" }, false)]
     [InlineData(new[] { "replicas 60", "ranges 60", "replicas 60" }, null)]
     public void Ranges_are_everywhere_when_all_nodes_have_as_many(string[] pages, bool? expected) =>
-        Assert.Equal(expected, CockroachReplicas.AreSpread(pages));
+        Assert.Equal(expected, CockroachReplicas.AreBalanced(pages));
 }

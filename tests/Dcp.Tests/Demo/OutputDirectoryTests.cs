@@ -48,7 +48,7 @@ public sealed class OutputDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_is_not_a_demos_is_named_and_left_alone()
+    public void A_file_that_is_not_a_demos_is_reported_and_left_alone()
     {
         Directory.CreateDirectory(Out);
         File.WriteAllText(Path.Combine(Out, "thesis.doc"), "precious");
@@ -71,7 +71,7 @@ public sealed class OutputDirectoryTests : IDisposable
     [Fact]
     public void A_place_where_nothing_can_be_written_is_an_error_before_the_demo_begins()
     {
-        var error = Assert.Throws<OutsideFailedException>(() => OutputDirectory.Check("/proc/demo"));
+        var error = Assert.Throws<ExternalFailureException>(() => OutputDirectory.Check("/proc/demo"));
 
         Assert.Equal("--out /proc/demo cannot be written: cannot create the directory", error.Message);
     }

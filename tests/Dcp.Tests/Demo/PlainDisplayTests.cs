@@ -6,7 +6,7 @@ namespace Dcp.Tests.Demo;
 public sealed class PlainDisplayTests
 {
     [Fact]
-    public void A_step_says_how_far_it_is_every_five_seconds_and_how_it_ended()
+    public void A_step_reports_its_progress_every_five_seconds_and_its_result()
     {
         ManualTime time = new();
         StringWriter output = new();

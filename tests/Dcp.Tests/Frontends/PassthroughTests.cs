@@ -7,7 +7,7 @@ namespace Dcp.Tests.Frontends;
 
 public sealed class PassthroughTests
 {
-    private const string Two = "server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432\n";
+    private const string TwoServers = "server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432\n";
 
     /// <summary>A startup packet of protocol 3.0 for user <c>u</c>.</summary>
     private static readonly byte[] s_startup =
@@ -31,23 +31,23 @@ public sealed class PassthroughTests
     ];
 
     [Fact]
-    public async Task Clients_are_passed_on_in_turn_and_leave_one_line_each()
+    public async Task Clients_are_proxied_round_robin_and_logged_once_each()
     {
-        await using var world = PassWorld.Start(Two);
-        Assert.Equal(["ax", "bx", "ax"], [world.Ask(), world.Ask(), world.Ask()]);
+        await using var world = TcpProxyWorld.Start(TwoServers);
+        Assert.Equal(["ax", "bx", "ax"], [world.RoundTrip(), world.RoundTrip(), world.RoundTrip()]);
         world.AssertClean();
 
-        Assert.Equal(3, world.Passed.Count());
+        Assert.Equal(3, world.SessionLogLines.Count());
         Assert.Matches(
             @"Information 10\.[\d.:]+ \[\d\d/\w{3}/\d{4}:[\d:.]+\] in in/a 0/0/\d+ 2 -- \d+/\d+/\d+/\d+/0 0/0$",
-            world.Passed.First()
+            world.SessionLogLines.First()
         );
     }
 
     [Fact]
     public async Task Many_bytes_go_both_ways_unchanged_however_slowly_they_are_read()
     {
-        await using var world = PassWorld.Start(Two);
+        await using var world = TcpProxyWorld.Start(TwoServers);
         var bytes = new byte[1_000_000];
         new Random(7).NextBytes(bytes);
         var client = world.Connect();
@@ -62,18 +62,18 @@ public sealed class PassthroughTests
         world.Network.Run();
 
         // A client that does not read costs no more than the buffers' size.
-        Assert.InRange(world.Network.Reactors[0].Blocks.Rented, 1, 20);
+        Assert.InRange(world.Network.Reactors[0].Blocks.RentedCount, 1, 20);
         client.Resume();
         server.Resume();
         Assert.Equal([(byte)'a', (byte)'g', (byte)'o', .. bytes], client.ReadAll());
-        Assert.Equal(bytes, server.Take(server.Available));
+        Assert.Equal(bytes, server.ReadBuffered(server.Available));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_end_of_one_direction_is_carried_on_and_the_other_goes_on()
+    public async Task A_half_close_is_forwarded_and_the_other_direction_continues()
     {
-        await using var world = PassWorld.Start(Two);
+        await using var world = TcpProxyWorld.Start(TwoServers);
         var client = world.Connect();
         client.Write("x");
         Assert.Equal("ax"u8.ToArray(), client.ReadAll());
@@ -88,24 +88,24 @@ public sealed class PassthroughTests
         server.Close();
         world.Network.Run();
         Assert.True(client.Ended);
-        Assert.Contains(" -- ", world.Passed.Single(), StringComparison.Ordinal);
+        Assert.Contains(" -- ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_that_refuses_costs_no_client_an_error()
+    public async Task A_server_that_refuses_connections_causes_no_client_error()
     {
-        await using var world = PassWorld.Start(Two, servers: "b");
+        await using var world = TcpProxyWorld.Start(TwoServers, servers: "b");
 
-        Assert.All(Enumerable.Range(0, 20), _ => Assert.Equal("bx", world.Ask()));
+        Assert.All(Enumerable.Range(0, 20), _ => Assert.Equal("bx", world.RoundTrip()));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_that_swallows_connections_costs_its_time_limit_and_no_error()
+    public async Task A_server_that_swallows_connections_costs_its_timeout_and_no_error()
     {
-        await using var world = PassWorld.Start(Two + "timeout connect = 3s\n", servers: "b");
-        world.Network.Swallow(PassWorld.AddressOf("a"));
+        await using var world = TcpProxyWorld.Start(TwoServers + "timeout connect = 3s\n", servers: "b");
+        world.Network.Blackhole(TcpProxyWorld.GetAddress("a"));
         var client = world.Connect();
         client.Write("x");
         world.AdvanceSeconds(3.1);
@@ -117,9 +117,9 @@ public sealed class PassthroughTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_login_is_repeated_to_another_server_when_the_first_ends_without_an_answer(bool breaks)
+    public async Task A_login_is_repeated_to_another_server_when_the_first_ends_without_a_response(bool breaks)
     {
-        await using var world = PassWorld.Start(Two, servers: "b");
+        await using var world = TcpProxyWorld.Start(TwoServers, servers: "b");
         world.Open("a", server =>
         {
             if (breaks)
@@ -132,14 +132,14 @@ public sealed class PassthroughTests
 
         Assert.Equal([(byte)'b', .. s_startup], client.ReadAll());
         world.AssertClean();
-        Assert.Contains("in/b", world.Passed.Single(), StringComparison.Ordinal);
-        Assert.Contains("/1 0/0", world.Passed.Single(), StringComparison.Ordinal);
+        Assert.Contains("in/b", world.SessionLogLines.Single(), StringComparison.Ordinal);
+        Assert.Contains("/1 0/0", world.SessionLogLines.Single(), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_cancel_request_is_never_said_twice()
+    public async Task A_cancel_request_is_never_sent_twice()
     {
-        await using var world = PassWorld.Start(Two, servers: "b");
+        await using var world = TcpProxyWorld.Start(TwoServers, servers: "b");
         world.Open("a", server => server.Close());
         var client = world.Connect();
         client.Write([0, 0, 0, 16, 4, 210, 22, 46, 0, 0, 0, 1, 0, 0, 0, 2]);
@@ -153,7 +153,7 @@ public sealed class PassthroughTests
     [Fact]
     public async Task When_no_server_can_be_reached_the_client_is_closed_and_the_log_says_so()
     {
-        await using var world = PassWorld.Start(Two, servers: "");
+        await using var world = TcpProxyWorld.Start(TwoServers, servers: "");
         var client = world.Connect();
         client.Write(s_startup);
         world.Network.Run();
@@ -164,20 +164,20 @@ public sealed class PassthroughTests
         Assert.True(silent.Ended);
         Assert.Contains(
             "no server is available for frontend \"in\"",
-            Encoding.ASCII.GetString(client.Take(client.Available)),
+            Encoding.ASCII.GetString(client.ReadBuffered(client.Available)),
             StringComparison.Ordinal
         );
         // As HAProxy does, the log names the one that was asked last.
-        Assert.All(world.Passed, line => Assert.Matches(" in/[ab] ", line));
-        Assert.All(world.Passed, line => Assert.Contains(" SC ", line, StringComparison.Ordinal));
-        Assert.Equal(2, world.Passed.Count());
+        Assert.All(world.SessionLogLines, line => Assert.Matches(" in/[ab] ", line));
+        Assert.All(world.SessionLogLines, line => Assert.Contains(" SC ", line, StringComparison.Ordinal));
+        Assert.Equal(2, world.SessionLogLines.Count());
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_that_asks_for_encryption_first_hears_that_there_is_no_server_too()
+    public async Task A_client_that_requests_encryption_also_gets_the_no_server_error()
     {
-        await using var world = PassWorld.Start(Two, servers: "");
+        await using var world = TcpProxyWorld.Start(TwoServers, servers: "");
         var client = world.Connect();
         client.Write([0, 0, 0, 8, 4, 210, 22, 47]);
         Assert.Equal("N"u8.ToArray(), client.ReadAll());
@@ -190,8 +190,8 @@ public sealed class PassthroughTests
     [Fact]
     public async Task Clients_beyond_maxconn_wait_in_order_and_for_a_limited_time()
     {
-        await using var world = PassWorld.Start(
-            Two.Replace("6432", "6432 maxconn=1", StringComparison.Ordinal) + "timeout queue = 2s\n"
+        await using var world = TcpProxyWorld.Start(
+            TwoServers.Replace("6432", "6432 maxconn=1", StringComparison.Ordinal) + "timeout queue = 2s\n"
         );
         var first = world.Connect();
         var second = world.Connect();
@@ -201,24 +201,24 @@ public sealed class PassthroughTests
         third.Write("3");
         fourth.Write("4");
         world.Network.Run();
-        Assert.Equal((2, 0), (world.Frontend.Waiting, third.Available));
+        Assert.Equal((2, 0), (world.Frontend.WaitingCount, third.Available));
 
         first.Close();
         world.Servers["a"][0].Close();
         world.Network.Run();
         Assert.Equal("a3"u8.ToArray(), third.ReadAll());
-        Assert.Equal(1, world.Frontend.Waiting);
+        Assert.Equal(1, world.Frontend.WaitingCount);
         world.AdvanceSeconds(2.5);
         Assert.True(fourth.Ended);
-        Assert.Contains(world.Passed, line => line.Contains(" sQ ", StringComparison.Ordinal));
+        Assert.Contains(world.SessionLogLines, line => line.Contains(" sQ ", StringComparison.Ordinal));
         Assert.False(second.Ended);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_that_has_waited_too_long_is_told_of_maxconn()
+    public async Task A_client_that_has_waited_too_long_is_notified_of_maxconn()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432 maxconn=1\ntimeout queue = 2s\n", "a");
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432 maxconn=1\ntimeout queue = 2s\n", "a");
         var first = world.Connect();
         world.Network.Run();
         var second = world.Connect();
@@ -235,9 +235,9 @@ public sealed class PassthroughTests
     }
 
     [Fact]
-    public async Task Every_waiting_client_is_told_when_the_last_server_is_gone()
+    public async Task Every_waiting_client_gets_an_error_when_the_last_server_is_down()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432 maxconn=1\n", servers: "a");
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432 maxconn=1\n", servers: "a");
         var first = world.Connect();
         first.Write("x");
         world.Network.Run();
@@ -245,9 +245,9 @@ public sealed class PassthroughTests
         foreach (var client in waiting)
             client.Write(s_startup);
         world.Network.Run();
-        Assert.Equal(3, world.Frontend.Waiting);
+        Assert.Equal(3, world.Frontend.WaitingCount);
 
-        world.Frontend.Targets.Set("a", AdminState.Maint, null);
+        world.Frontend.Targets.TrySetAdmin("a", AdminState.Maint, null);
         first.Close();
         world.Servers["a"][0].Close();
         world.Network.Run();
@@ -259,15 +259,15 @@ public sealed class PassthroughTests
     }
 
     [Fact]
-    public async Task A_waiting_client_gets_the_room_that_an_agent_gives()
+    public async Task A_waiting_client_gets_the_capacity_that_an_agent_adds()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432 maxconn=1\n", servers: "a");
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432 maxconn=1\n", servers: "a");
         world.Connect();
         world.Network.Run();
         var second = world.Connect();
         second.Write("2");
         world.Network.Run();
-        Assert.Equal(1, world.Frontend.Waiting);
+        Assert.Equal(1, world.Frontend.WaitingCount);
 
         var targets = world.Frontend.Targets;
         targets.Observe(targets.Members[0], AgentReply.Parse("maxconn:2"));
@@ -279,26 +279,29 @@ public sealed class PassthroughTests
     [Fact]
     public async Task Ten_thousand_silent_clients_are_bounded_by_maxconn_and_backlog()
     {
-        await using var world = PassWorld.Start(
-            Two + "maxconn = 100\nbacklog = 200\ntimeout queue = 5s\ntimeout client = 30s\n"
+        await using var world = TcpProxyWorld.Start(
+            TwoServers + "maxconn = 100\nbacklog = 200\ntimeout queue = 5s\ntimeout client = 30s\n"
         );
         for (var i = 0; i < 10_000; i++)
             world.Connect();
         world.Network.Run();
 
-        Assert.Equal((100, 200, 300), (world.Frontend.Taken, world.Frontend.Waiting, world.Frontend.Clients));
-        Assert.Equal(0, world.Network.Reactors[0].Blocks.Rented);
+        Assert.Equal(
+            (100, 200, 300),
+            (world.Frontend.ActiveCount, world.Frontend.WaitingCount, world.Frontend.ClientCount)
+        );
+        Assert.Equal(0, world.Network.Reactors[0].Blocks.RentedCount);
         world.AdvanceSeconds(5.5);
-        Assert.Equal((100, 0), (world.Frontend.Taken, world.Frontend.Waiting));
+        Assert.Equal((100, 0), (world.Frontend.ActiveCount, world.Frontend.WaitingCount));
         world.AdvanceSeconds(30);
-        Assert.Equal(0, world.Frontend.Clients);
+        Assert.Equal(0, world.Frontend.ClientCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_connection_on_which_nothing_moves_is_closed_when_its_time_is_over()
+    public async Task An_idle_connection_is_closed_after_its_timeout()
     {
-        await using var world = PassWorld.Start(Two + "timeout client = 10s\ntimeout server = 20s\n");
+        await using var world = TcpProxyWorld.Start(TwoServers + "timeout client = 10s\ntimeout server = 20s\n");
         var client = world.Connect();
         client.Write("x");
         world.AdvanceSeconds(9);
@@ -308,34 +311,34 @@ public sealed class PassthroughTests
 
         world.AdvanceSeconds(2);
         Assert.True(client.Ended);
-        Assert.Contains(" cD ", world.Passed.Single(), StringComparison.Ordinal);
+        Assert.Contains(" cD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         world.AssertClean();
     }
 
     [Fact]
     public async Task The_source_of_a_PROXY_header_is_logged_and_passed_on()
     {
-        await using var world = PassWorld.Start(
+        await using var world = TcpProxyWorld.Start(
             "accept_proxy = 1\nserver a = 10.0.1.1:6432 send-proxy\nserver b = 10.0.1.2:6432 send_proxy_v2\n"
         );
         Assert.Equal(
             "aPROXY TCP4 192.0.2.7 192.0.2.8 4711 5432\r\nhello",
-            world.Ask("PROXY TCP4 192.0.2.7 192.0.2.8 4711 5432\r\nhello")
+            world.RoundTrip("PROXY TCP4 192.0.2.7 192.0.2.8 4711 5432\r\nhello")
         );
-        var answer = Encoding.Latin1.GetBytes(world.Ask("PROXY TCP6 2001:db8::1 2001:db8::2 1 2\r\nhi"));
-        Assert.Equal(1 + 16 + 36 + 2, answer.Length);
-        Assert.Equal("", world.Ask("GET / HTTP/1.0\r\n\r\n"));
+        var response = Encoding.Latin1.GetBytes(world.RoundTrip("PROXY TCP6 2001:db8::1 2001:db8::2 1 2\r\nhi"));
+        Assert.Equal(1 + 16 + 36 + 2, response.Length);
+        Assert.Equal("", world.RoundTrip("GET / HTTP/1.0\r\n\r\n"));
         world.AssertClean();
 
-        Assert.Contains(world.Passed, line => line.Contains(" 192.0.2.7:4711 [", StringComparison.Ordinal));
-        Assert.Contains(world.Passed, line => line.Contains(" PR ", StringComparison.Ordinal));
+        Assert.Contains(world.SessionLogLines, line => line.Contains(" 192.0.2.7:4711 [", StringComparison.Ordinal));
+        Assert.Contains(world.SessionLogLines, line => line.Contains(" PR ", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_server_that_fails_its_checks_gets_no_connection_and_its_sessions_are_cut_when_that_is_asked_for()
+    public async Task A_server_that_fails_its_checks_gets_no_connection_and_loses_its_sessions_if_configured()
     {
-        await using var world = PassWorld.Start(
-            "default_server = check inter=2s fall=3 rise=2 on-marked-down=shutdown-sessions\n" + Two
+        await using var world = TcpProxyWorld.Start(
+            "default_server = check inter=2s fall=3 rise=2 on-marked-down=shutdown-sessions\n" + TwoServers
         );
         var client = world.Connect();
         client.Write("x");
@@ -343,25 +346,25 @@ public sealed class PassthroughTests
         world.Close("a");
         world.AdvanceSeconds(7);
 
-        Assert.Equal(HealthState.Down, world.Frontend.Targets.Members[0].Machine!.Report.State);
+        Assert.Equal(HealthState.Down, world.Frontend.Targets.Members[0].Health!.Report.State);
         Assert.True(client.Ended);
-        Assert.Contains(" DD ", world.Passed.Single(), StringComparison.Ordinal);
+        Assert.Contains(" DD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         var before = world.Servers["a"].Count;
-        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal("bx", world.Ask()));
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal("bx", world.RoundTrip()));
         Assert.Equal(before, world.Servers["a"].Count);
 
         world.Open("a");
         world.AdvanceSeconds(5);
-        Assert.Equal(["ax", "bx"], new[] { world.Ask(), world.Ask() }.Order());
+        Assert.Equal(["ax", "bx"], new[] { world.RoundTrip(), world.RoundTrip() }.Order());
         Assert.Equal(1, world.Log.Count("server in/a is DOWN"));
         Assert.Equal(1, world.Log.Count("server in/a is UP"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_check_that_is_never_answered_fails_after_its_time_and_is_not_asked_twice_at_once()
+    public async Task A_check_without_a_response_times_out_and_never_overlaps_the_next()
     {
-        await using var world = PassWorld.Start(
+        await using var world = TcpProxyWorld.Start(
             "server a = 10.0.1.1:6432 check=pgsql inter=1s check_timeout=5s\nserver b = 10.0.1.2:6432\n",
             servers: "b"
         );
@@ -370,7 +373,7 @@ public sealed class PassthroughTests
         Assert.Single(world.Servers["a"]);
         world.AdvanceSeconds(2);
 
-        Assert.Equal("L7TOUT", world.Frontend.Targets.Members[0].Machine!.Report.Last!.Code);
+        Assert.Equal("L7TOUT", world.Frontend.Targets.Members[0].Health!.Report.Last!.Code);
         Assert.False(world.Frontend.Targets.Members[0].IsUp);
         world.AssertClean();
     }
@@ -380,9 +383,9 @@ public sealed class PassthroughTests
     [InlineData("HTTP/1.1 503 Service Unavailable\r\n\r\n{\"error\": \"node is shutting down\"}", "L7OKC")]
     [InlineData("HTTP/1.1 503 Service Unavailable\r\n\r\n{\"error\": \"node is not healthy\"}", "L7STS")]
     [InlineData("nonsense\r\n", "L7RSP")]
-    public async Task An_http_check_goes_by_the_status(string answer, string code)
+    public async Task An_http_check_goes_by_the_status(string response, string code)
     {
-        await using var world = PassWorld.Start(
+        await using var world = TcpProxyWorld.Start(
             "server a = 10.0.1.1:6432 check=http://:8080/health?ready=1\n",
             servers: "a"
         );
@@ -392,12 +395,12 @@ public sealed class PassthroughTests
                 {
                     if (server.Available == 0)
                         return;
-                    request = Encoding.ASCII.GetString(server.Take(server.Available));
-                    server.Write(answer);
+                    request = Encoding.ASCII.GetString(server.ReadBuffered(server.Available));
+                    server.Write(response);
                 });
         world.AdvanceSeconds(1);
 
-        var last = world.Frontend.Targets.Members[0].Machine!.Report.Last!;
+        var last = world.Frontend.Targets.Members[0].Health!.Report.Last!;
         Assert.Equal(code, last.Code);
         Assert.StartsWith("GET /health?ready=1 HTTP/1.0\r\nHost: 10.0.1.1\r\n", request, StringComparison.Ordinal);
         world.AssertClean();
@@ -406,13 +409,13 @@ public sealed class PassthroughTests
     [Fact]
     public async Task Draining_lets_sessions_end_and_maintenance_stops_checks()
     {
-        await using var world = PassWorld.Start(Two);
+        await using var world = TcpProxyWorld.Start(TwoServers);
         var client = world.Connect();
         client.Write("x");
         world.Network.Run();
-        world.Frontend.Targets.Set("a", AdminState.Drain, null);
+        world.Frontend.Targets.TrySetAdmin("a", AdminState.Drain, null);
 
-        Assert.Equal(["bx", "bx"], [world.Ask(), world.Ask()]);
+        Assert.Equal(["bx", "bx"], [world.RoundTrip(), world.RoundTrip()]);
         client.Write("y");
         Assert.Equal("axay"u8.ToArray(), client.ReadAll());
         world.AssertClean();
@@ -421,13 +424,13 @@ public sealed class PassthroughTests
     [Fact]
     public async Task Source_keeps_a_client_with_its_server()
     {
-        await using var world = PassWorld.Start(Two + "balance = source\n");
+        await using var world = TcpProxyWorld.Start(TwoServers + "balance = source\n");
         for (var i = 1; i < 20; i++)
         {
             var address = IPAddress.Parse($"192.0.2.{i}");
             Assert.Equal(
-                world.Ask(from: new IPEndPoint(address, 1000)),
-                world.Ask(from: new IPEndPoint(address, 2000))
+                world.RoundTrip(from: new IPEndPoint(address, 1000)),
+                world.RoundTrip(from: new IPEndPoint(address, 2000))
             );
         }
 
@@ -443,9 +446,9 @@ public sealed class PassthroughTests
     [InlineData(143)]
     public async Task Random_clients_and_servers_that_break_leave_nothing_behind(int seed)
     {
-        await using var world = PassWorld.Start(
+        await using var world = TcpProxyWorld.Start(
             "maxconn = 8\nbalance = leastconn\n"
-                + Two.Replace("6432\n", "6432 maxconn=3 check inter=500ms\n", StringComparison.Ordinal),
+                + TwoServers.Replace("6432\n", "6432 maxconn=3 check inter=500ms\n", StringComparison.Ordinal),
             reactors: 3,
             seed: seed
         );
@@ -477,18 +480,18 @@ public sealed class PassthroughTests
                     break;
             }
 
-            Assert.InRange(world.Frontend.Taken, 0, 8);
-            Assert.All(world.Frontend.Targets.Members, member => Assert.InRange(member.Active, 0, 3));
+            Assert.InRange(world.Frontend.ActiveCount, 0, 8);
+            Assert.All(world.Frontend.Targets.Members, target => Assert.InRange(target.ActiveCount, 0, 3));
         }
 
         world.AssertClean();
-        Assert.Equal(clients.Count, world.Passed.Count());
+        Assert.Equal(clients.Count, world.SessionLogLines.Count());
     }
 
     [Fact]
     public async Task A_reload_changes_servers_and_keeps_sessions()
     {
-        await using var world = PassWorld.Start(Two);
+        await using var world = TcpProxyWorld.Start(TwoServers);
         var client = world.Connect();
         client.Write("x");
         world.Network.Run();
@@ -500,7 +503,7 @@ public sealed class PassthroughTests
             }
         );
 
-        Assert.Equal("cx", world.Ask());
+        Assert.Equal("cx", world.RoundTrip());
         client.Write("y");
         Assert.Equal("axay"u8.ToArray(), client.ReadAll());
         world.AssertClean();

@@ -43,7 +43,7 @@ public sealed class ProxyHeaderTests
             );
 
     [Fact]
-    public void Anything_is_read_or_refused_without_an_exception() =>
+    public void Anything_is_read_or_rejected_without_an_exception() =>
         Gen.Select(Gen.Int[0, 4], Gen.Byte.Array[0, 300])
             .Seeded()
             .Sample(
@@ -70,15 +70,15 @@ public sealed class ProxyHeaderTests
     [InlineData("PROXY TCP4 ::1 ::1 1 2\r\n", false)]
     [InlineData("PROXY TCP4 1.2.3.4 5.6.7.8 1\r\n", false)]
     [InlineData("proxy TCP4 1.2.3.4 5.6.7.8 1 2\r\n", false)]
-    public void Lines_are_taken_or_refused_as_the_protocol_says(string line, bool good) =>
+    public void Lines_are_taken_or_rejected_as_the_protocol_says(string line, bool good) =>
         Assert.Equal(good, ProxyHeader.TryRead(Encoding.ASCII.GetBytes(line), out _, out _));
 
     [Fact]
-    public void A_line_that_does_not_end_is_refused() =>
+    public void A_line_that_does_not_end_is_rejected() =>
         Assert.False(ProxyHeader.TryRead(Encoding.ASCII.GetBytes("PROXY " + new string('1', 120)), out _, out _));
 
     [Fact]
-    public void A_Unix_client_has_no_address_to_tell() =>
+    public void A_Unix_client_has_no_address_in_its_header() =>
         Assert.Equal(
             "PROXY UNKNOWN\r\n"u8.ToArray(),
             ProxyHeader.Write(ProxyProtocol.V1, null, new IPEndPoint(IPAddress.Loopback, 1))

@@ -17,12 +17,12 @@ public sealed class StartupBytesTests
         string bytes,
         bool beginsLogin,
         bool asksForEncryption,
-        string what
+        string description
     )
     {
-        var said = Convert.FromHexString(bytes.Replace(" ", "", StringComparison.Ordinal));
+        var payload = Convert.FromHexString(bytes.Replace(" ", "", StringComparison.Ordinal));
 
-        Assert.True(beginsLogin == StartupBytes.BeginLogin(said), what);
-        Assert.True(asksForEncryption == StartupBytes.AskForEncryption(said), what);
+        Assert.True(beginsLogin == StartupBytes.IsLoginStart(payload), description);
+        Assert.True(asksForEncryption == StartupBytes.IsEncryptionRequest(payload), description);
     }
 }

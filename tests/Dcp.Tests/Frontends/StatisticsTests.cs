@@ -1,4 +1,4 @@
-using Dcp.Server.Web.Export;
+using Dcp.Server.Web.Exporters;
 
 namespace Dcp.Tests.Frontends;
 
@@ -8,7 +8,7 @@ public sealed class StatisticsTests
     [Fact]
     public async Task Times_are_averages_of_the_sessions_that_are_over()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432 maxconn=1\n", "a");
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432 maxconn=1\n", "a");
         var first = world.Connect();
         first.Write("x");
         world.Network.Run();
@@ -17,21 +17,25 @@ public sealed class StatisticsTests
         world.AdvanceSeconds(4);
         Assert.Equal(
             ("1", "0", "0"),
-            (Of(world, "BACKEND", "qcur"), Of(world, "BACKEND", "ttime"), Of(world, "BACKEND", "ttime_max"))
+            (
+                GetCell(world, "BACKEND", "qcur"),
+                GetCell(world, "BACKEND", "ttime"),
+                GetCell(world, "BACKEND", "ttime_max")
+            )
         );
         first.Close();
         world.Network.Run();
-        Over(world);
+        CloseServerSide(world);
         world.AdvanceSeconds(2);
         second.Close();
         world.Network.Run();
-        Over(world);
+        CloseServerSide(world);
 
         foreach (var row in (string[])["a", "BACKEND"])
         {
-            Assert.Equal(("2000", "4000"), (Of(world, row, "qtime"), Of(world, row, "qtime_max")));
-            Assert.Equal(("0", "0"), (Of(world, row, "ctime"), Of(world, row, "ctime_max")));
-            Assert.Equal(("5000", "6000"), (Of(world, row, "ttime"), Of(world, row, "ttime_max")));
+            Assert.Equal(("2000", "4000"), (GetCell(world, row, "qtime"), GetCell(world, row, "qtime_max")));
+            Assert.Equal(("0", "0"), (GetCell(world, row, "ctime"), GetCell(world, row, "ctime_max")));
+            Assert.Equal(("5000", "6000"), (GetCell(world, row, "ttime"), GetCell(world, row, "ttime_max")));
         }
 
         world.AssertClean();
@@ -40,22 +44,22 @@ public sealed class StatisticsTests
     [Fact]
     public async Task Rates_are_of_the_last_second_and_the_last_session_is_remembered()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432 backup\n");
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432 backup\n");
         for (var i = 0; i < 5; i++)
-            world.Ask();
+            world.RoundTrip();
         foreach (
             var (row, column) in (ReadOnlySpan<(string, string)>)
                 [("FRONTEND", "rate"), ("FRONTEND", "conn_rate"), ("BACKEND", "rate"), ("a", "rate")]
         )
         {
-            Assert.Equal(("5", "5"), (Of(world, row, column), Of(world, row, $"{column}_max")));
+            Assert.Equal(("5", "5"), (GetCell(world, row, column), GetCell(world, row, $"{column}_max")));
         }
 
         world.AdvanceSeconds(10);
-        Assert.Equal(("0", "5"), (Of(world, "a", "rate"), Of(world, "a", "rate_max")));
+        Assert.Equal(("0", "5"), (GetCell(world, "a", "rate"), GetCell(world, "a", "rate_max")));
         Assert.Equal(
             ("10", "10", "-1"),
-            (Of(world, "a", "lastsess"), Of(world, "BACKEND", "lastsess"), Of(world, "b", "lastsess"))
+            (GetCell(world, "a", "lastsess"), GetCell(world, "BACKEND", "lastsess"), GetCell(world, "b", "lastsess"))
         );
         world.AssertClean();
     }
@@ -63,38 +67,46 @@ public sealed class StatisticsTests
     [Fact]
     public async Task Maintenance_is_downtime_and_draining_is_not()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432 check\nserver b = 10.0.1.2:6432 check\n");
-        PassConsole console = new(world);
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432 check\nserver b = 10.0.1.2:6432 check\n");
+        TcpProxyConsole console = new(world);
         world.AdvanceSeconds(5);
         console.Query("SET TARGET in/a STATE maint");
         world.AdvanceSeconds(10);
-        Assert.Equal(("MAINT", "10", "10", "1"), Health(world, "a"));
-        Assert.Equal(("UP", "0", "15", "0"), Health(world, "BACKEND"));
+        Assert.Equal(("MAINT", "10", "10", "1"), GetHealth(world, "a"));
+        Assert.Equal(("UP", "0", "15", "0"), GetHealth(world, "BACKEND"));
 
         console.Query("SET TARGET in/b STATE drain");
         world.AdvanceSeconds(3);
-        Assert.Equal(("DRAIN", "0", "3", "0"), Health(world, "b"));
-        Assert.Equal(("DOWN", "3", "3", "1"), Health(world, "BACKEND"));
-        Assert.Equal(("0", "0"), (Of(world, "BACKEND", "act"), Of(world, "BACKEND", "weight")));
+        Assert.Equal(("DRAIN", "0", "3", "0"), GetHealth(world, "b"));
+        Assert.Equal(("DOWN", "3", "3", "1"), GetHealth(world, "BACKEND"));
+        Assert.Equal(("0", "0"), (GetCell(world, "BACKEND", "act"), GetCell(world, "BACKEND", "weight")));
 
         console.Query("SET TARGET in/a STATE ready");
         world.AdvanceSeconds(7);
-        Assert.Equal(("UP", "13", "7", "1"), Health(world, "a"));
-        Assert.Equal(("UP", "3", "7", "1"), Health(world, "BACKEND"));
+        Assert.Equal(("UP", "13", "7", "1"), GetHealth(world, "a"));
+        Assert.Equal(("UP", "3", "7", "1"), GetHealth(world, "BACKEND"));
     }
 
-    private static (string Status, string Downtime, string Since, string Downs) Health(PassWorld world, string row) =>
-        (Of(world, row, "status"), Of(world, row, "downtime"), Of(world, row, "lastchg"), Of(world, row, "chkdown"));
+    private static (string Status, string Downtime, string Since, string Downs) GetHealth(
+        TcpProxyWorld world,
+        string row
+    ) =>
+        (
+            GetCell(world, row, "status"),
+            GetCell(world, row, "downtime"),
+            GetCell(world, row, "lastchg"),
+            GetCell(world, row, "chkdown")
+        );
 
     /// <summary>The server's side ends too.</summary>
-    private static void Over(PassWorld world)
+    private static void CloseServerSide(TcpProxyWorld world)
     {
         foreach (var server in world.Servers["a"])
             server.Close();
         world.Network.Run();
     }
 
-    private static string Of(PassWorld world, string row, string column)
+    private static string GetCell(TcpProxyWorld world, string row, string column)
     {
         var lines = HaproxyCsv.Write(world.Pooler, world.Network.Reactors[0].Clock).Split('\n');
         var cells = lines.Select(line => line.Split(',')).Single(cells => cells is ["in", _, ..] && cells[1] == row);

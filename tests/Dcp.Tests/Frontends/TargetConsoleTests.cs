@@ -9,10 +9,10 @@ public sealed class TargetConsoleTests
     [Fact]
     public async Task The_console_shows_frontends_and_targets()
     {
-        await using var world = PassWorld.Start(Section);
-        world.Ask();
+        await using var world = TcpProxyWorld.Start(Section);
+        world.RoundTrip();
         world.AdvanceSeconds(4);
-        var console = new PassConsole(world);
+        var console = new TcpProxyConsole(world);
 
         Assert.Equal(["in|10.0.0.9:5433|roundrobin|1|1|0|0|0|1|1|2|0|0|0|2|2"], console.Query("SHOW FRONTENDS"));
         var rows = console.Query("SHOW TARGETS");
@@ -26,12 +26,12 @@ public sealed class TargetConsoleTests
     [Fact]
     public async Task States_and_weights_are_set_at_run_time()
     {
-        await using var world = PassWorld.Start(Section);
-        var console = new PassConsole(world);
+        await using var world = TcpProxyWorld.Start(Section);
+        var console = new TcpProxyConsole(world);
         Assert.Equal(["SET"], console.Query("SET TARGET in/a STATE drain;"));
-        Assert.Equal("bx", world.Ask());
+        Assert.Equal("bx", world.RoundTrip());
         Assert.Equal(["SET"], console.Query("set target \"in/a\" state ready"));
-        Assert.Equal("ax", world.Ask());
+        Assert.Equal("ax", world.RoundTrip());
         Assert.Equal(["SET"], console.Query("SET TARGET in/a STATE maint"));
         Assert.Contains("|MAINT|maint|", console.Query("SHOW TARGETS")[0], StringComparison.Ordinal);
         Assert.Equal(["SET"], console.Query("SET TARGET in/b WEIGHT 50%"));
@@ -41,13 +41,16 @@ public sealed class TargetConsoleTests
     [Fact]
     public async Task Half_of_the_usual_weight_is_half_of_the_connections_and_not_none()
     {
-        await using var world = PassWorld.Start("server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432\n");
-        var console = new PassConsole(world);
+        await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432\n");
+        var console = new TcpProxyConsole(world);
 
         Assert.Equal(["SET"], console.Query("SET TARGET in/a WEIGHT 50%"));
 
         Assert.Contains("|ready|0.5|", console.Query("SHOW TARGETS")[0], StringComparison.Ordinal);
-        Assert.Equal(["ax", "ax", "bx", "bx", "bx", "bx"], Enumerable.Range(0, 6).Select(_ => world.Ask()).Order());
+        Assert.Equal(
+            ["ax", "ax", "bx", "bx", "bx", "bx"],
+            Enumerable.Range(0, 6).Select(_ => world.RoundTrip()).Order()
+        );
     }
 
     [Theory]
@@ -60,11 +63,11 @@ public sealed class TargetConsoleTests
     [InlineData("SET TARGET in", "SET TARGET expects owner/name")]
     public async Task A_wrong_SET_TARGET_gets_an_error_and_changes_nothing(string command, string error)
     {
-        await using var world = PassWorld.Start(Section);
-        var console = new PassConsole(world);
+        await using var world = TcpProxyWorld.Start(Section);
+        var console = new TcpProxyConsole(world);
 
         Assert.Contains(error, Assert.Single(console.Query(command)), StringComparison.Ordinal);
-        Assert.Equal("ax", world.Ask());
+        Assert.Equal("ax", world.RoundTrip());
     }
 
     [Theory]
@@ -75,7 +78,7 @@ public sealed class TargetConsoleTests
     [InlineData("set  target in/a weight 5 ;", true)]
     public void SET_TARGET_is_distinguished_from_settings(string query, bool isOne)
     {
-        _ = TargetCommandText.Parse(query, out var found);
+        _ = ParsedTargetCommand.Parse(query, out var found);
 
         Assert.Equal(isOne, found);
     }

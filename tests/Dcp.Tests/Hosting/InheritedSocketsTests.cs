@@ -11,7 +11,7 @@ public sealed class InheritedSocketsTests
     {
         IPEndPoint address = new(IPAddress.Loopback, 1);
         ListenSettings settings = new();
-        InheritedSockets.TakeOver(InheritedSockets.Name(address), 77);
+        InheritedSockets.TakeOver(InheritedSockets.GetKey(address), 77);
 
         var first = InheritedSockets.Apply(address, settings);
         var second = InheritedSockets.Apply(address, settings);
@@ -23,7 +23,7 @@ public sealed class InheritedSocketsTests
     [Fact]
     public void Written_sockets_can_be_read()
     {
-        var written = InheritedSockets.Write([
+        var written = InheritedSockets.Serialize([
             (new IPEndPoint(IPAddress.Any, 6432), 7),
             (new IPEndPoint(IPAddress.IPv6Loopback, 6433), 8),
         ]);

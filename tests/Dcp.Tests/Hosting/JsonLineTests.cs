@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Hosting;
 

@@ -1,6 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 using Dcp.Tests.Config;
 
 namespace Dcp.Tests.Hosting;
@@ -31,10 +31,10 @@ public sealed class LineLoggerTests
         using TempFolder folder = new();
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, folder["a.log"]);
         PoolerLog log = new(logger, () => new LogSwitches(false, false, false));
-        var usual = PoolerSettings.Default with { LogFile = folder["a.log"] };
+        var baseline = PoolerSettings.Default with { LogFile = folder["a.log"] };
         foreach (var (before, now) in new[] { (0, 0), (0, 1), (1, 0) })
         {
-            log.Configure(usual with { Verbose = before }, usual with { Verbose = now });
+            log.Configure(baseline with { Verbose = before }, baseline with { Verbose = now });
             log.ClientClosed("C-0x1", $"{before} to {now}", 7);
         }
 
@@ -47,7 +47,7 @@ public sealed class LineLoggerTests
     }
 
     [Fact]
-    public void Control_characters_of_strangers_are_shown_and_not_obeyed()
+    public void Control_characters_from_clients_are_escaped()
     {
         var file = Path.GetTempFileName();
         try

@@ -13,18 +13,18 @@ public sealed class ListenAddressesTests
     public void A_socket_without_its_directory_says_so() =>
         Assert.Equal(
             "directory /nonexistent does not exist",
-            ListenAddresses.WhyNot(new UnixDomainSocketEndPoint("/nonexistent/.s.PGSQL.6432"), s_notAvailable)
+            ListenAddresses.DescribeFailure(new UnixDomainSocketEndPoint("/nonexistent/.s.PGSQL.6432"), s_notAvailable)
         );
 
     [Fact]
     public void Any_other_address_has_the_systems_reason() =>
         Assert.Equal(
             s_notAvailable.Message,
-            ListenAddresses.WhyNot(new IPEndPoint(IPAddress.Loopback, 6432), s_notAvailable)
+            ListenAddresses.DescribeFailure(new IPEndPoint(IPAddress.Loopback, 6432), s_notAvailable)
         );
 
     [Fact]
-    public async Task A_name_that_leads_nowhere_is_named()
+    public async Task A_name_that_leads_nowhere_is_reported()
     {
         PoolerSettings settings = new()
         {
@@ -33,12 +33,12 @@ public sealed class ListenAddressesTests
         };
         List<string> warnings = [];
 
-        var found = await ListenAddresses.OfAsync(settings, new LostAddresses(false, false, warnings.Add));
+        var found = await ListenAddresses.GetEndPointsAsync(settings, new ListenFailures(false, false, warnings.Add));
 
         Assert.Equal([new IPEndPoint(IPAddress.Loopback, 1)], found);
         Assert.StartsWith("listen_addr \"no.such.host.invalid\": ", Assert.Single(warnings), StringComparison.Ordinal);
         await Assert.ThrowsAsync<SocketException>(() =>
-            ListenAddresses.OfAsync(settings, new LostAddresses(true, false, warnings.Add))
+            ListenAddresses.GetEndPointsAsync(settings, new ListenFailures(true, false, warnings.Add))
         );
     }
 
@@ -48,15 +48,17 @@ public sealed class ListenAddressesTests
         PoolerSettings settings = new() { ListenAddr = new NameList("127.0.0.1, 127.0.0.1"), ListenPort = 1 };
         List<string> warnings = [];
 
-        Assert.Single(await ListenAddresses.OfAsync(settings, new LostAddresses(false, false, warnings.Add)));
+        Assert.Single(
+            await ListenAddresses.GetEndPointsAsync(settings, new ListenFailures(false, false, warnings.Add))
+        );
 
         Assert.Equal(["listen_addr \"127.0.0.1\": 127.0.0.1:1 is listed twice"], warnings);
     }
 
     [Fact]
-    public void A_socket_that_somebody_listens_on_is_no_address_to_do_without()
+    public void A_socket_that_is_in_use_cannot_be_skipped()
     {
-        LostAddresses lost = new(false, false, _ => { });
+        ListenFailures lost = new(false, false, _ => { });
         SocketException inUse = new((int)SocketError.AddressAlreadyInUse);
 
         lost.Add(new IPEndPoint(IPAddress.Loopback, 1), inUse);

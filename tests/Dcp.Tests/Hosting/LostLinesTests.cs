@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Dcp.Server.Config;
 using Dcp.Server.Hosting;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Hosting;
 
@@ -18,12 +18,12 @@ public sealed partial class LostLinesTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void With_a_full_disk_lines_are_dropped_and_counted_until_there_is_room()
+    public void With_a_full_disk_lines_are_dropped_and_counted_until_there_is_space()
     {
         System.IO.File.CreateSymbolicLink(File, "/dev/full");
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File))
         {
-            var log = LogOf(logger);
+            var log = GetLog(logger);
             log.Note("one");
             log.Note("two");
             logger.Flush();
@@ -36,7 +36,7 @@ public sealed partial class LostLinesTests : IDisposable
             log.Note("three");
             logger.Flush();
             Assert.NotNull(Assert.Single(logger.Problems.All).Until);
-            Assert.Equal(2, logger.Problems.CountOf(ProblemKind.Log));
+            Assert.Equal(2, logger.Problems.GetTotalCount(ProblemKind.Log));
         }
 
         Assert.Equal(
@@ -49,7 +49,7 @@ public sealed partial class LostLinesTests : IDisposable
     public async Task The_lines_of_many_logins_arrive_in_order_without_a_flush()
     {
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
-        var log = LogOf(logger);
+        var log = GetLog(logger);
         string[] clients =
         [
             .. Enumerable.Range(0, 500).Select(number => new string('c', number == 100 ? 5000 : number + 1)),
@@ -69,18 +69,18 @@ public sealed partial class LostLinesTests : IDisposable
         System.IO.File.CreateSymbolicLink(File, "/dev/full");
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
         for (var i = 0; i < 500; i++)
-            LogOf(logger).ClientClosed("client", "done", 0);
+            GetLog(logger).ClientClosed("client", "done", 0);
         logger.Flush();
 
-        Assert.Equal(500, logger.Problems.CountOf(ProblemKind.Log));
+        Assert.Equal(500, logger.Problems.GetTotalCount(ProblemKind.Log));
     }
 
     [Fact]
-    public void A_full_disk_is_no_problem_any_more_when_the_log_has_left_it()
+    public void A_full_disk_is_not_a_problem_any_more_when_the_log_has_left_it()
     {
         System.IO.File.CreateSymbolicLink(File, "/dev/full");
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
-        var log = LogOf(logger);
+        var log = GetLog(logger);
         log.Note("one");
         logger.Flush();
         var other = Path.Combine(_directory, "other.log");
@@ -94,16 +94,16 @@ public sealed partial class LostLinesTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_opened_is_tried_again_with_each_line()
+    public void A_file_that_cannot_be_opened_is_retried_with_each_line()
     {
         var file = Path.Combine(_directory, "later", "dcp.log");
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, file))
         {
             Assert.Equal($"cannot open {file}: No such file or directory", Assert.Single(logger.Problems.All).Text);
-            LogOf(logger).Note("one");
+            GetLog(logger).Note("one");
             logger.Flush();
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            LogOf(logger).Note("two");
+            GetLog(logger).Note("two");
         }
 
         Assert.Equal("two", Texts(file)[^1]);
@@ -118,15 +118,15 @@ public sealed partial class LostLinesTests : IDisposable
         var old = Path.Combine(_directory, "before");
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, file))
         {
-            LogOf(logger).Note("one");
+            GetLog(logger).Note("one");
             logger.Flush();
             Directory.Move(Path.GetDirectoryName(file)!, old);
             logger.Reopen();
-            LogOf(logger).Note("two");
+            GetLog(logger).Note("two");
             logger.Flush();
             Assert.Null(Assert.Single(logger.Problems.All).Until);
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            LogOf(logger).Note("three");
+            GetLog(logger).Note("three");
         }
 
         Assert.Equal(
@@ -141,26 +141,26 @@ public sealed partial class LostLinesTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reader_that_does_not_read_holds_up_nobody_and_learns_what_is_missing()
+    public async Task A_stalled_reader_blocks_no_writer_and_learns_what_is_missing()
     {
         const int Lines = 30_000;
-        using (var made = Process.Start("mkfifo", [File]))
-            await made.WaitForExitAsync(TestContext.Current.CancellationToken);
+        using (var created = Process.Start("mkfifo", [File]))
+            await created.WaitForExitAsync(TestContext.Current.CancellationToken);
         var opened = Task.Run(() => new StreamReader(File));
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File))
         {
             using var reader = await opened;
-            var log = LogOf(logger);
+            var log = GetLog(logger);
             for (var i = 0; i < Lines; i++)
                 log.Note("a line that is not read before all of them are written, as it is some hundred bytes long");
-            var lost = logger.Problems.CountOf(ProblemKind.Log);
+            var lost = logger.Problems.GetTotalCount(ProblemKind.Log);
             Assert.InRange(lost, 1, Lines - 1);
 
             var missing = 0;
             for (var read = 0; read + missing < Lines; )
             {
                 var line = await reader.ReadLineAsync(TestContext.Current.CancellationToken);
-                var gap = Gap().Match(line!);
+                var gap = GapRegex().Match(line!);
                 if (gap.Success)
                     missing += int.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture);
                 else
@@ -171,7 +171,7 @@ public sealed partial class LostLinesTests : IDisposable
         }
     }
 
-    private static PoolerLog LogOf(LineLoggerProvider logger) => new(logger, () => new LogSwitches(true, true, true));
+    private static PoolerLog GetLog(LineLoggerProvider logger) => new(logger, () => new LogSwitches(true, true, true));
 
     private static string[] Texts(string file) =>
         [
@@ -182,5 +182,5 @@ public sealed partial class LostLinesTests : IDisposable
         ];
 
     [GeneratedRegex("log lines lost here: (\\d+)")]
-    private static partial Regex Gap();
+    private static partial Regex GapRegex();
 }

@@ -40,17 +40,17 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public void A_process_that_has_the_number_of_one_before_it_starts()
+    public void A_process_that_reuses_the_recorded_pid_starts()
     {
         File.WriteAllText(Path, $"{Environment.ProcessId}\n");
 
         using var file = PidFile.Write(Path);
 
-        Assert.Equal(Environment.ProcessId, PidFile.Owner(Path));
+        Assert.Equal(Environment.ProcessId, PidFile.ReadPid(Path));
     }
 
     [Fact]
-    public async Task A_process_that_has_ended_and_was_not_waited_for_does_not()
+    public async Task A_zombie_process_does_not_keep_its_file()
     {
         // The child ends when the shell has become a program that waits for no children.
         const string Script = "until [ $(cat /proc/$$/comm) = sleep ]; do sleep 0.01; done & echo $!; exec sleep 60";
@@ -58,13 +58,17 @@ public sealed class PidFileTests : IDisposable
         try
         {
             var child = (await shell.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken))!;
-            for (var look = 0; look < 6000 && !StateOf(child).Contains(") Z ", StringComparison.Ordinal); look++)
+            for (
+                var attempt = 0;
+                attempt < 6000 && !GetState(child).Contains(") Z ", StringComparison.Ordinal);
+                attempt++
+            )
                 await Task.Delay(10, TestContext.Current.CancellationToken);
             await File.WriteAllTextAsync(Path, child, TestContext.Current.CancellationToken);
 
             using var file = PidFile.Write(Path);
 
-            Assert.Equal(Environment.ProcessId, PidFile.Owner(Path));
+            Assert.Equal(Environment.ProcessId, PidFile.ReadPid(Path));
         }
         finally
         {
@@ -73,7 +77,7 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public void A_link_in_its_place_leads_nowhere()
+    public void A_symbolic_link_at_the_pidfile_s_path_is_not_followed()
     {
         var other = System.IO.Path.Combine(_directory, "other");
         File.WriteAllText(other, "precious");
@@ -82,33 +86,33 @@ public sealed class PidFileTests : IDisposable
         using var file = PidFile.Write(Path);
 
         Assert.Equal("precious", File.ReadAllText(other));
-        Assert.Equal(Environment.ProcessId, PidFile.Owner(Path));
+        Assert.Equal(Environment.ProcessId, PidFile.ReadPid(Path));
     }
 
     [Fact]
-    public void A_directory_that_is_missing_is_named()
+    public void A_directory_that_is_missing_is_reported()
     {
-        var refused = Assert.Throws<IOException>(() => PidFile.Write("/nonexistent/dcp.pid"));
+        var rejected = Assert.Throws<IOException>(() => PidFile.Write("/nonexistent/dcp.pid"));
 
-        Assert.Equal("pidfile /nonexistent/dcp.pid: directory does not exist", refused.Message);
+        Assert.Equal("pidfile /nonexistent/dcp.pid: directory does not exist", rejected.Message);
     }
 
     [Fact]
     public void A_takeover_that_does_not_happen_gives_the_file_back()
     {
-        PidFile.Write(Path, takenOver: 1).Dispose();
+        PidFile.Write(Path, previousPid: 1).Dispose();
 
-        Assert.Equal(1, PidFile.Owner(Path));
+        Assert.Equal(1, PidFile.ReadPid(Path));
     }
 
     [Fact]
     public void After_a_takeover_the_file_goes_with_the_new_process()
     {
-        using (var file = PidFile.Write(Path, takenOver: 1))
-            file.Renew();
+        using (var file = PidFile.Write(Path, previousPid: 1))
+            file.Rewrite();
 
         Assert.False(File.Exists(Path));
     }
 
-    private static string StateOf(string pid) => File.ReadAllText($"/proc/{pid}/stat");
+    private static string GetState(string pid) => File.ReadAllText($"/proc/{pid}/stat");
 }

@@ -11,6 +11,6 @@ public sealed class ShutdownTextTests
     [InlineData("WaitForServers", 3, 0, "disconnecting 3 clients")]
     [InlineData("Immediate", 3, 2, "disconnecting 3 clients")]
     [InlineData("WaitForClients", 0, 0, "no clients are connected")]
-    public void The_log_says_how_many_a_shutdown_waits_for(string mode, int clients, int servers, string expected) =>
-        Assert.Equal(expected, ShutdownText.Of(Enum.Parse<ShutdownMode>(mode), clients, servers));
+    public void The_log_reports_how_many_a_shutdown_waits_for(string mode, int clients, int servers, string expected) =>
+        Assert.Equal(expected, ShutdownText.Format(Enum.Parse<ShutdownMode>(mode), clients, servers));
 }

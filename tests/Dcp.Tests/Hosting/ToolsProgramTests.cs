@@ -12,8 +12,8 @@ public sealed class ToolsProgramTests
     [InlineData(null, "serve", "workload")]
     [InlineData(null, "help")]
     [InlineData(null)]
-    public void Its_verbs_are_known_by_the_first_word(string? expected, params string[] words) =>
-        Assert.Equal(expected, ToolsProgram.VerbOf(words));
+    public void The_tools_verbs_are_recognized_by_the_first_word(string? expected, params string[] words) =>
+        Assert.Equal(expected, ToolsProgram.FindVerb(words));
 
     [Theory]
     [InlineData(true)]
@@ -29,7 +29,7 @@ public sealed class ToolsProgramTests
     {
         using StringWriter errors = new();
 
-        Assert.Equal(ExitCode.OutsideFailed, ToolsProgram.Run("workload", ["workload", "list"], errors));
+        Assert.Equal(ExitCode.ExternalFailure, ToolsProgram.Run("workload", ["workload", "list"], errors));
         Assert.Equal("dcp: 'dcp workload' requires the dcp-tools package, which is not installed\n", errors.ToString());
     }
 
@@ -37,6 +37,6 @@ public sealed class ToolsProgramTests
     public void Every_command_of_the_tools_has_a_placeholder() =>
         Assert.Equal(
             ToolCommands.Create().Select(verb => verb.Name),
-            ToolsProgram.Placeholders().Select(verb => verb.Name)
+            ToolsProgram.CreatePlaceholders().Select(verb => verb.Name)
         );
 }

@@ -31,7 +31,7 @@ public sealed class UsageErrorsTests
         "serve",
         "dcp: specify a configuration file or a database URL, or set DATABASE_URL\nSee 'dcp serve --help'.\n"
     )]
-    public void Says_what_is_wrong_and_where_to_read_on(string line, string expected) =>
+    public void A_usage_error_names_the_problem_and_the_help_command(string line, string expected) =>
         Assert.Equal(expected, UsageErrors.Describe(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' '))));
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class UsageErrorsTests
     public void A_command_line_without_a_verb_shows_the_help(string line, bool expected) =>
         Assert.Equal(
             expected,
-            UsageErrors.AskForHelp(
+            UsageErrors.ShouldShowHelp(
                 DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             )
         );

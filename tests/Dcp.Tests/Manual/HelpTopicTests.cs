@@ -71,17 +71,17 @@ public sealed class HelpTopicTests
 
         Assert.Equal(
             "name  takes  meaning\na     text   one two\nb            three\n",
-            PageText.Of([table], 30, false)
+            PageFormatter.Format([table], 30, false)
         );
         Assert.Equal(
             "a\n    takes: text\n    meaning: one\n    two\nb\n    meaning:\n    three\n",
-            PageText.Of([table], 16, false)
+            PageFormatter.Format([table], 16, false)
         );
-        Assert.StartsWith("\e[1ma\e[0m\n", PageText.Of([table], 16, true), StringComparison.Ordinal);
+        Assert.StartsWith("\e[1ma\e[0m\n", PageFormatter.Format([table], 16, true), StringComparison.Ordinal);
     }
 
     private static string Help(string topic) =>
-        PageText.Of(
+        PageFormatter.Format(
             HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), ["help", .. topic.Split(' ')]),
             80,
             isStyled: false

@@ -1,6 +1,6 @@
 using Dcp.Cli.Commands;
 using Dcp.Cli.Manual;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Tools;
 
 namespace Dcp.Tests.Manual;
@@ -38,7 +38,7 @@ public sealed class ManualTests
     [Fact]
     public void Characters_with_a_meaning_for_man_are_escaped()
     {
-        ManualText page = new("a", 1, "b");
+        ManPageWriter page = new("a", 1, "b");
         page.Paragraph(".conf with `--option` and C:\\x");
         page.Entry("\"quoted\"", "'single'");
 

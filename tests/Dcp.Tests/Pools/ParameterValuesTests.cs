@@ -4,25 +4,27 @@ namespace Dcp.Tests.Pools;
 
 public sealed class ParameterValuesTests
 {
-    private static ParameterValues Of(params (string Name, string Value)[] items) =>
+    private static ParameterValues Create(params (string Name, string Value)[] items) =>
         items.Aggregate(ParameterValues.Empty, (values, item) => values.With(item.Name, item.Value));
 
     [Fact]
-    public void Sets_that_are_alike_become_the_eldest_in_whatever_order_they_meet()
+    public void Equal_sets_converge_on_the_oldest_in_any_order()
     {
         ParameterValues[] sets =
         [
-            .. Enumerable.Range(0, 6).Select(i => i % 2 == 0 ? Of(("a", "1"), ("b", "2")) : Of(("B", "2"), ("a", "1"))),
+            .. Enumerable
+                .Range(0, 6)
+                .Select(i => i % 2 == 0 ? Create(("a", "1"), ("b", "2")) : Create(("B", "2"), ("a", "1"))),
         ];
-        var eldest = sets[0];
+        var oldest = sets[0];
         var random = new Random(1);
-        for (var meeting = 0; meeting < 200; meeting++)
+        for (var round = 0; round < 200; round++)
         {
             var (one, other) = (random.Next(sets.Length), random.Next(sets.Length));
-            sets[one] = sets[other] = ParameterValues.Common(sets[one], sets[other]);
+            sets[one] = sets[other] = ParameterValues.Canonicalize(sets[one], sets[other]);
         }
 
-        Assert.All(sets, set => Assert.Same(eldest, set));
+        Assert.All(sets, set => Assert.Same(oldest, set));
     }
 
     [Theory]
@@ -30,18 +32,18 @@ public sealed class ParameterValuesTests
     [InlineData("UTF8", "utf8")]
     public void The_spelling_of_the_server_is_kept(string client, string server)
     {
-        var (ours, theirs) = (Of(("client_encoding", client)), Of(("client_encoding", server)));
+        var (clientValues, serverValues) = (Create(("client_encoding", client)), Create(("client_encoding", server)));
 
-        Assert.True(ours.Matches(theirs));
-        Assert.Same(theirs, ParameterValues.Common(ours, theirs));
+        Assert.True(clientValues.Matches(serverValues));
+        Assert.Same(serverValues, ParameterValues.Canonicalize(clientValues, serverValues));
     }
 
     [Fact]
     public void A_value_that_depends_on_case_does_not_match_another()
     {
-        Assert.False(Of(("search_path", "A")).Matches(Of(("search_path", "a"))));
-        Assert.True(Of(("TimeZone", "utc")).Matches(Of(("timezone", "UTC"))));
-        Assert.False(Of(("a", "1")).Matches(Of(("a", "1"), ("b", "2"))));
-        Assert.False(Of(("a", "1"), ("b", "2")).Matches(Of(("a", "1"))));
+        Assert.False(Create(("search_path", "A")).Matches(Create(("search_path", "a"))));
+        Assert.True(Create(("TimeZone", "utc")).Matches(Create(("timezone", "UTC"))));
+        Assert.False(Create(("a", "1")).Matches(Create(("a", "1"), ("b", "2"))));
+        Assert.False(Create(("a", "1"), ("b", "2")).Matches(Create(("a", "1"))));
     }
 }

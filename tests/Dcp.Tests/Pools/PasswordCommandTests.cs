@@ -8,7 +8,7 @@ namespace Dcp.Tests.Pools;
 [Collection<StartsProcesses>]
 public sealed class PasswordCommandTests
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(1);
 
     [Theory]
     [InlineData("echo secret", "secret")]
@@ -16,7 +16,7 @@ public sealed class PasswordCommandTests
     [InlineData("cat; printf secret", "secret")]
     [InlineData("head -c 60000 /dev/zero | tr '\\0' x >&2; echo secret", "secret")]
     public async Task The_output_of_a_program_is_the_password(string script, string expected) =>
-        Assert.Equal(new PasswordAnswer(expected), await RunAsync(script));
+        Assert.Equal(new PasswordResult(expected), await RunAsync(script));
 
     [Theory]
     [InlineData("echo 'no credentials' >&2; echo more >&2; exit 3", "sh exited with status 3", ": no credentials")]
@@ -39,36 +39,39 @@ public sealed class PasswordCommandTests
         "sh exited with status 1",
         ": standard error omitted: it is a shell trace, which may contain passwords"
     )]
-    public async Task A_failure_is_explained_without_the_password(string script, string problem, string more) =>
-        Assert.Equal(new PasswordAnswer(null, problem, problem + more), await RunAsync(script));
+    public async Task A_failure_is_explained_without_the_password(string script, string problem, string extra) =>
+        Assert.Equal(new PasswordResult(null, problem, problem + extra), await RunAsync(script));
 
     [Fact]
     public async Task A_program_that_takes_too_long_is_killed_with_its_children()
     {
-        var answer = await PasswordCommand.RunAsync(
+        var result = await PasswordCommand.RunAsync(
             ["/bin/sh", "-c", "sleep 1000 & wait"],
             TimeSpan.FromMilliseconds(200)
         );
 
-        Assert.Equal("sh took longer than 0.2 s (password_timeout)", answer.Problem);
+        Assert.Equal("sh took longer than 0.2 s (password_timeout)", result.Problem);
     }
 
     [Fact]
-    public async Task A_program_that_is_not_there_is_named()
+    public async Task A_program_that_is_not_there_is_reported()
     {
-        var answer = await PasswordCommand.RunAsync(["/nowhere/token", "--secret"], s_patience);
+        var result = await PasswordCommand.RunAsync(["/nowhere/token", "--secret"], s_timeout);
 
-        Assert.Equal("token could not be started", answer.Problem);
-        Assert.Contains("No such file or directory", answer.Detail, StringComparison.Ordinal);
-        Assert.DoesNotContain("--secret", answer.Detail, StringComparison.Ordinal);
+        Assert.Equal("token could not be started", result.Problem);
+        Assert.Contains("No such file or directory", result.Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain("--secret", result.Detail, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("token --host=%h:%p -u %u \"a b\" %d%%", "token|--host=db1:5433|-u|erin|a b|app%")]
     [InlineData("token \"say \"\"hi\"\"\" \"\"", "token|say \"hi\"|")]
     [InlineData("token $HOME `id` ;|", "token|$HOME|`id`|;|")]
-    public void Marks_stand_for_the_server_that_logs_in_and_no_shell_reads_the_words(string command, string expected) =>
-        Assert.Equal(expected, string.Join('|', CommandWords.Fill(command, new Target("db1", 5433), "app", "erin")!));
+    public void Placeholders_are_filled_in_for_the_server_and_no_shell_is_used(string command, string expected) =>
+        Assert.Equal(
+            expected,
+            string.Join('|', CommandTemplate.Expand(command, new Target("db1", 5433), "app", "erin")!)
+        );
 
     [Theory]
     [InlineData("")]
@@ -76,7 +79,8 @@ public sealed class PasswordCommandTests
     [InlineData("token \"open")]
     [InlineData("token %x")]
     [InlineData("token 100%")]
-    public void A_text_without_a_usable_command_is_refused(string command) => Assert.Null(CommandWords.Split(command));
+    public void A_text_without_a_usable_command_is_rejected(string command) =>
+        Assert.Null(CommandTemplate.Split(command));
 
     [Theory]
     [InlineData("sa@project.iam", true)]
@@ -84,9 +88,9 @@ public sealed class PasswordCommandTests
     [InlineData("a;b", false)]
     [InlineData("$(id)", false)]
     [InlineData("", false)]
-    public void A_client_s_name_becomes_part_of_a_command_only_if_it_is_plain(string user, bool isTaken) =>
-        Assert.Equal(isTaken, CommandWords.Fill("token %u", new Target("db1", 5432), "app", user) is not null);
+    public void A_client_s_name_becomes_part_of_a_command_only_if_it_is_plain(string user, bool isAccepted) =>
+        Assert.Equal(isAccepted, CommandTemplate.Expand("token %u", new Target("db1", 5432), "app", user) is not null);
 
-    private static Task<PasswordAnswer> RunAsync(string script) =>
-        PasswordCommand.RunAsync(["/bin/sh", "-c", script], s_patience);
+    private static Task<PasswordResult> RunAsync(string script) =>
+        PasswordCommand.RunAsync(["/bin/sh", "-c", script], s_timeout);
 }

@@ -59,7 +59,7 @@ public sealed class ReplyQueueTests
     }
 
     [Fact]
-    public void An_error_skips_what_was_asked_up_to_the_sync()
+    public void An_error_skips_the_requests_up_to_the_sync()
     {
         Sent(Request.Parse, Request.Bind, Request.Execute, Request.Sync, Request.Query);
         Received(BackendCode.ErrorResponse);
@@ -84,37 +84,37 @@ public sealed class ReplyQueueTests
     }
 
     [Fact]
-    public void A_reply_that_nothing_asked_for_is_out_of_step()
+    public void A_reply_without_a_request_is_out_of_sync()
     {
-        Assert.False(_queue.Received(BackendCode.CommandComplete));
-        Assert.False(_queue.Ready(TransactionStatus.Idle));
+        Assert.False(_queue.OnResponse(BackendCode.CommandComplete));
+        Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
         Sent(Request.Parse);
-        Assert.False(_queue.Received(BackendCode.BindComplete));
+        Assert.False(_queue.OnResponse(BackendCode.BindComplete));
     }
 
     [Theory]
     [InlineData((byte)Request.Query)]
     [InlineData((byte)Request.FunctionCall)]
-    public void A_ready_for_query_in_front_of_the_answer_is_out_of_step(byte request)
+    public void A_ready_for_query_in_front_of_the_response_is_out_of_sync(byte request)
     {
-        _queue.Sent((Request)request);
-        Assert.False(_queue.Ready(TransactionStatus.Idle));
+        _queue.OnSent((Request)request);
+        Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 
     [Fact]
-    public void An_error_that_nothing_asked_for_answers_nothing_that_is_asked_later()
+    public void An_unsolicited_error_completes_no_later_request()
     {
         Received(BackendCode.ErrorResponse);
         Sent(Request.Query);
-        Assert.False(_queue.Ready(TransactionStatus.Idle));
+        Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 
     [Fact]
-    public void Unasked_messages_are_always_in_step()
+    public void Asynchronous_messages_are_always_in_sync()
     {
-        Assert.True(_queue.Received(BackendCode.NoticeResponse));
-        Assert.True(_queue.Received(BackendCode.ParameterStatus));
-        Assert.True(_queue.Received(BackendCode.NotificationResponse));
+        Assert.True(_queue.OnResponse(BackendCode.NoticeResponse));
+        Assert.True(_queue.OnResponse(BackendCode.ParameterStatus));
+        Assert.True(_queue.OnResponse(BackendCode.NotificationResponse));
         Assert.True(_queue.IsInSync);
     }
 
@@ -160,7 +160,7 @@ public sealed class ReplyQueueTests
         Received(BackendCode.CommandComplete);
         Ready(TransactionStatus.Idle);
 
-        // Only the answer shows whether this Sync ends the batch.
+        // Only the response shows whether this Sync ends the batch.
         Sent(Request.Execute, Request.Sync, Request.CopyEnd);
         Assert.False(_queue.IsBatchOpen);
         Received(BackendCode.CopyInResponse);
@@ -173,7 +173,7 @@ public sealed class ReplyQueueTests
     }
 
     [Fact]
-    public void A_sync_that_a_copy_ignores_is_owed_no_longer()
+    public void A_sync_that_a_copy_ignores_is_no_longer_pending()
     {
         Sent(Request.Execute, Request.Sync, Request.CopyEnd);
         Assert.Equal(3, _queue.Count);
@@ -187,7 +187,7 @@ public sealed class ReplyQueueTests
     }
 
     [Fact]
-    public void The_end_of_a_copy_that_was_sent_along_with_its_query_leaves_nothing_owed()
+    public void The_end_of_a_copy_that_was_sent_along_with_its_query_leaves_nothing_pending()
     {
         Sent(Request.Query, Request.CopyEnd);
         Received(BackendCode.CopyInResponse, BackendCode.ErrorResponse);
@@ -213,12 +213,12 @@ public sealed class ReplyQueueTests
         Received(BackendCode.ErrorResponse);
         Sent(Request.CopyEnd, Request.Sync);
         Ready(TransactionStatus.Idle);
-        Assert.True(_queue.Doubtful);
+        Assert.True(_queue.NeedsResync);
         Assert.False(_queue.IsInSync);
     }
 
     [Fact]
-    public void The_queue_grows_with_what_is_owed_and_keeps_its_order()
+    public void The_queue_grows_with_what_is_pending_and_keeps_its_order()
     {
         for (var i = 0; i < 100; i++)
             Sent(Request.Parse, Request.Bind, Request.Sync);
@@ -234,14 +234,14 @@ public sealed class ReplyQueueTests
     private void Sent(params Request[] requests)
     {
         foreach (var request in requests)
-            _queue.Sent(request);
+            _queue.OnSent(request);
     }
 
     private void Received(params BackendCode[] codes)
     {
         foreach (var code in codes)
-            Assert.True(_queue.Received(code), $"{code} is out of step");
+            Assert.True(_queue.OnResponse(code), $"{code} is out of step");
     }
 
-    private void Ready(TransactionStatus status) => Assert.True(_queue.Ready(status));
+    private void Ready(TransactionStatus status) => Assert.True(_queue.OnReadyForQuery(status));
 }

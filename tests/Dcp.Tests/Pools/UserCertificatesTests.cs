@@ -14,15 +14,15 @@ public sealed class UserCertificatesTests : IDisposable
 
     public UserCertificatesTests() =>
         _certificates = new(
-            new TlsFiles().LoadClient(TlsCheck.None).Value!,
-            _files.PathOf("client.%u.crt"),
-            _files.PathOf("client.%u.key")
+            new TlsFiles().LoadClient(TlsVerifyMode.None).Value!,
+            _files.GetPath("client.%u.crt"),
+            _files.GetPath("client.%u.key")
         );
 
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public void Each_user_has_its_own_and_keeps_it()
+    public void Each_user_has_its_own_cached_certificate()
     {
         Write("app", Certificates.Client);
         Write("db", Certificates.Server);
@@ -40,7 +40,7 @@ public sealed class UserCertificatesTests : IDisposable
     public void A_missing_certificate_is_found_once_its_file_exists()
     {
         Assert.Equal(
-            [$"{_files.PathOf("client.app.crt")}: No such file or directory"],
+            [$"{_files.GetPath("client.app.crt")}: No such file or directory"],
             _certificates.Load("app", s_now).Problems
         );
         Write("app", Certificates.Client);
@@ -49,7 +49,7 @@ public sealed class UserCertificatesTests : IDisposable
     }
 
     [Fact]
-    public void One_that_has_expired_meanwhile_is_read_again()
+    public void An_expired_certificate_is_read_again()
     {
         Write("app", Certificates.Expired);
         var before = new DateTimeOffset(Certificates.Expired.NotBefore).AddDays(1);
@@ -58,7 +58,7 @@ public sealed class UserCertificatesTests : IDisposable
 
         Assert.Null(_certificates.Find("app", s_now));
         Assert.Equal(
-            [$"{_files.PathOf("client.app.crt")}: expired at 2021-01-01 00:00:00Z"],
+            [$"{_files.GetPath("client.app.crt")}: expired at 2021-01-01 00:00:00Z"],
             _certificates.Load("app", s_now).Problems
         );
         Write("app", Certificates.Client);
@@ -67,21 +67,21 @@ public sealed class UserCertificatesTests : IDisposable
     }
 
     [Fact]
-    public void One_that_is_for_later_says_so()
+    public void A_certificate_that_is_not_yet_valid_is_reported()
     {
         Write("app", Certificates.Client);
 
         Assert.Equal(
-            [$"{_files.PathOf("client.app.crt")}: not valid before 2020-01-01 00:00:00Z"],
+            [$"{_files.GetPath("client.app.crt")}: not valid before 2020-01-01 00:00:00Z"],
             _certificates.Load("app", s_now.AddYears(-7)).Problems
         );
     }
 
     [Fact]
-    public void A_key_of_another_certificate_is_refused()
+    public void A_key_of_another_certificate_is_rejected()
     {
         Write("app", Certificates.Client);
-        _files.Write("client.app.key", Certificates.KeyOf(Certificates.Server));
+        _files.Write("client.app.key", Certificates.GetKey(Certificates.Server));
 
         Assert.Contains(
             "does not match the certificate",
@@ -96,16 +96,16 @@ public sealed class UserCertificatesTests : IDisposable
     [InlineData(0b110_100_100, false)]
     [InlineData(0b110_110_000, false)]
     [InlineData(0b110_000_001, false)]
-    public void A_key_that_others_can_read_is_not_used(int mode, bool isTaken)
+    public void A_key_that_others_can_read_is_not_used(int mode, bool isAccepted)
     {
         Write("app", Certificates.Client);
         if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(_files.PathOf("client.app.key"), (UnixFileMode)mode);
+            File.SetUnixFileMode(_files.GetPath("client.app.key"), (UnixFileMode)mode);
 
         var loaded = _certificates.Load("app", s_now);
 
-        Assert.Equal(isTaken, loaded.Value is not null);
-        if (!isTaken)
+        Assert.Equal(isAccepted, loaded.Value is not null);
+        if (!isAccepted)
             Assert.Contains(
                 $"the private key has mode 0{Convert.ToString(mode, 8)}, which is too permissive; ",
                 Assert.Single(loaded.Problems),
@@ -117,14 +117,14 @@ public sealed class UserCertificatesTests : IDisposable
     public void The_key_may_stand_in_the_certificates_file()
     {
         UserCertificates certificates = new(
-            new TlsFiles().LoadClient(TlsCheck.None).Value!,
-            _files.PathOf("%u.pem"),
+            new TlsFiles().LoadClient(TlsVerifyMode.None).Value!,
+            _files.GetPath("%u.pem"),
             null
         );
         Protect(
             _files.Write(
                 "app.pem",
-                Certificates.Client.ExportCertificatePem() + "\n" + Certificates.KeyOf(Certificates.Client)
+                Certificates.Client.ExportCertificatePem() + "\n" + Certificates.GetKey(Certificates.Client)
             )
         );
 
@@ -132,7 +132,7 @@ public sealed class UserCertificatesTests : IDisposable
     }
 
     [Fact]
-    public void A_name_that_is_no_files_name_is_refused_before_any_file_is_touched() =>
+    public void A_name_that_is_no_files_name_is_rejected_before_any_file_is_touched() =>
         Assert.StartsWith(
             "the user name is not valid in a file name",
             Assert.Single(_certificates.Load("../app", s_now).Problems),
@@ -142,7 +142,7 @@ public sealed class UserCertificatesTests : IDisposable
     private void Write(string user, X509Certificate2 certificate)
     {
         _files.Write($"client.{user}.crt", certificate.ExportCertificatePem());
-        Protect(_files.Write($"client.{user}.key", Certificates.KeyOf(certificate)));
+        Protect(_files.Write($"client.{user}.key", Certificates.GetKey(certificate)));
     }
 
     private static void Protect(string file)

@@ -9,15 +9,15 @@ public sealed class ChangeTests
     [Fact]
     public void Rounds_that_lie_apart_are_a_difference_with_its_interval()
     {
-        var change = Change.Of(Hundred, [50, 52, 51], noise: 0.04)!;
+        var change = Change.Compare(Hundred, [50, 52, 51], noise: 0.04)!;
 
         // Welch's interval of the logarithms, calculated elsewhere.
         Assert.Equal(Doubt.None, change.Doubt);
         Assert.Equal(0.5, change.Ratio, 6);
         Assert.Equal(0.478, change.Low!.Value, 3);
         Assert.Equal(0.523, change.High!.Value, 3);
-        Assert.Equal("50 % less time", change.OfTime());
-        Assert.Equal("48–52 %", change.Range());
+        Assert.Equal("50 % less time", change.DescribeTime());
+        Assert.Equal("48–52 %", change.FormatInterval());
     }
 
     [Theory]
@@ -28,26 +28,26 @@ public sealed class ChangeTests
     [InlineData(Doubt.None, 0.9, new double[] { 50, 52, 51 })]
     public void One_round_and_what_equal_runs_differ_by_are_no_difference(Doubt doubt, double noise, double[] after)
     {
-        var change = Change.Of(Hundred, after, noise)!;
+        var change = Change.Compare(Hundred, after, noise)!;
 
         Assert.Equal(doubt, change.Doubt);
-        Assert.Equal(doubt == Doubt.None ? Verdict.Better : Verdict.Same, change.Verdict(isLessBetter: true));
+        Assert.Equal(doubt == Doubt.None ? Verdict.Better : Verdict.Same, change.GetVerdict(isLessBetter: true));
     }
 
     [Fact]
     public void A_target_that_fails_is_not_fast()
     {
-        var change = Change.Of(Hundred, [1, 1, 1], noise: 0, Doubt.Failed)!;
+        var change = Change.Compare(Hundred, [1, 1, 1], noise: 0, Doubt.Failed)!;
 
-        Assert.Equal("not compared: errors", change.OfTime());
-        Assert.Equal(Verdict.Same, change.Verdict(isLessBetter: true));
+        Assert.Equal("not compared: errors", change.DescribeTime());
+        Assert.Equal(Verdict.Same, change.GetVerdict(isLessBetter: true));
     }
 
     [Fact]
-    public void Without_a_figure_for_both_targets_there_is_no_comparison()
+    public void Without_a_metric_for_both_targets_there_is_no_comparison()
     {
-        Assert.Null(Change.Of(Hundred, [], noise: 0));
-        Assert.Null(Change.Of([0, 0], Hundred, noise: 0));
+        Assert.Null(Change.Compare(Hundred, [], noise: 0));
+        Assert.Null(Change.Compare([0, 0], Hundred, noise: 0));
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class ChangeTests
     {
         Change change = new(ratio, ratio, ratio, Doubt.None);
 
-        Assert.Equal((time, amount), (change.OfTime(), change.OfAmount()));
+        Assert.Equal((time, amount), (change.DescribeTime(), change.DescribeAmount()));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class ChangeTests
         for (var comparison = 0; comparison < 10_000; comparison++)
         {
             var (before, after, control) = (Rounds(random), Rounds(random), Rounds(random));
-            var change = Change.Of(before, after, Change.Spread([.. before, .. control]))!;
+            var change = Change.Compare(before, after, Change.GetVariation([.. before, .. control]))!;
             found += change.Doubt == Doubt.None ? 1 : 0;
         }
 

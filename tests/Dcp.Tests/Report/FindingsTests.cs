@@ -31,7 +31,7 @@ public sealed class FindingsTests
         );
 
     [Fact]
-    public void The_headline_says_what_became_slower()
+    public void The_headline_reports_what_became_slower()
     {
         var headline = Findings.Headline(Group(Slower));
 
@@ -48,7 +48,7 @@ public sealed class FindingsTests
     public void One_round_of_each_is_no_finding()
     {
         var group = Group(SampleRuns.Direct(), SampleRuns.Managed());
-        var all = string.Join(' ', Findings.All(group));
+        var all = string.Join(' ', Findings.DescribeAll(group));
 
         Assert.StartsWith(
             "One round cannot show a statistically significant difference",
@@ -73,7 +73,7 @@ public sealed class FindingsTests
             Findings.Headline(group),
             StringComparison.Ordinal
         );
-        Assert.Contains("No operation's", string.Join(' ', Findings.Sentences(group)), StringComparison.Ordinal);
+        Assert.Contains("No operation's", string.Join(' ', Findings.DescribeDetails(group)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class FindingsTests
         Assert.Equal(
             "With 512 connections through dcp, the database and the pooler together used 51 % less CPU for the same "
                 + "work and 113 MB of memory instead of 206 MB. Throughput did not differ significantly.",
-            Findings.All(group)[0]
+            Findings.DescribeAll(group)[0]
         );
 
         static RunResult Scale(RunResult run, double factor) =>
@@ -122,7 +122,7 @@ public sealed class FindingsTests
                     : run
             ),
         ]);
-        var all = Findings.All(group);
+        var all = Findings.DescribeAll(group);
 
         Assert.Equal(
             "Errors: 12,288 failed operations and 0 lost connections through dcp; 33.3 % of status operations failed "
@@ -142,7 +142,7 @@ public sealed class FindingsTests
         Assert.Contains(
             "The database had at most 8 sessions instead of 512 and used 206 MB of memory instead of 1,818 "
                 + "MB (plus 31 MB for the pooler).",
-            Findings.Sentences(Group(SampleRuns.Direct(), SampleRuns.Managed()))
+            Findings.DescribeDetails(Group(SampleRuns.Direct(), SampleRuns.Managed()))
         );
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class FindingsTests
         Assert.Contains(
             "Through dcp, 15 of 15 latency measurements were worse. The largest increase was in the p99 of price: "
                 + "9,000 ms instead of 892 ms (10.1 times as long).",
-            Findings.Sentences(Group([.. runs]))
+            Findings.DescribeDetails(Group([.. runs]))
         );
     }
 
@@ -168,11 +168,11 @@ public sealed class FindingsTests
     public void When_nothing_is_worse_it_says_so() =>
         Assert.Contains(
             "No operation's mean, p95 or p99 latency was significantly worse through dcp.",
-            Findings.Sentences(Group(Faster))
+            Findings.DescribeDetails(Group(Faster))
         );
 
     [Fact]
-    public void The_control_says_what_equal_runs_differ_by_and_no_smaller_difference_is_a_finding()
+    public void The_control_reports_what_equal_runs_differ_by_and_no_smaller_difference_is_a_finding()
     {
         var group = Group([
             .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99),
@@ -182,7 +182,7 @@ public sealed class FindingsTests
 
         Assert.StartsWith(
             "Identical runs varied by up to 54 % in throughput",
-            Findings.Control(group),
+            Findings.DescribeNoise(group),
             StringComparison.Ordinal
         );
         Assert.Contains("there was no significant difference", Findings.Headline(group), StringComparison.Ordinal);
@@ -197,7 +197,7 @@ public sealed class FindingsTests
             .. Faster.Select(run =>
                 run with
                 {
-                    Operations = [.. run.Operations, SampleRuns.Operation("process", 10)],
+                    Operations = [.. run.Operations, SampleRuns.CreateOperation("process", 10)],
                     Errors = run.Target == "direct" ? conflicts : [],
                 }
             ),
@@ -207,7 +207,7 @@ public sealed class FindingsTests
             "Without a pooler, 33.3 % of process operations failed because other clients had changed the same rows "
                 + "(SQLSTATE 40001). Through dcp, none did, because fewer transactions run concurrently. "
                 + "Latencies are not compared, because failed transactions are not timed.",
-            Findings.All(group)
+            Findings.DescribeAll(group)
         );
     }
 
@@ -227,20 +227,20 @@ public sealed class FindingsTests
             "Too few cycles completed to compare the runs without a pooler and through dcp. Use longer runs.",
             Findings.Headline(group)
         );
-        Assert.DoesNotContain(" less", string.Join(' ', Findings.All(group)), StringComparison.Ordinal);
+        Assert.DoesNotContain(" less", string.Join(' ', Findings.DescribeAll(group)), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_start_has_a_figure_of_its_own() =>
+    public void The_start_has_a_metric_of_its_own() =>
         Assert.Contains(
             "On a cold start, when all clients begin at once on new sessions, the first cycle took up to "
                 + "1,000 ms instead of 5,000 ms (95th percentile; 80 % less time).",
-            Findings.Sentences(
+            Findings.DescribeDetails(
                 Group([
                     .. Faster.Select(run =>
                         run with
                         {
-                            First = SampleRuns.Operation("__first__", 1) with
+                            First = SampleRuns.CreateOperation("__first__", 1) with
                             {
                                 P95Ms = run.Target == "managed" ? 1000 : 5000,
                             },
@@ -250,5 +250,5 @@ public sealed class FindingsTests
             )
         );
 
-    private static RunGroup Group(params RunResult[] runs) => Assert.Single(RunGroup.Make(runs));
+    private static RunGroup Group(params RunResult[] runs) => Assert.Single(RunGroup.CreateAll(runs));
 }

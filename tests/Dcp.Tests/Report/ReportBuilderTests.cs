@@ -7,7 +7,7 @@ namespace Dcp.Tests.Report;
 
 public sealed partial class ReportBuilderTests
 {
-    private static readonly string[] Eighteen =
+    private static readonly string[] CockroachCharts =
     [
         "queries",
         "service",
@@ -29,7 +29,7 @@ public sealed partial class ReportBuilderTests
         "scheduling",
     ];
 
-    private const string Evil = "<script>alert('x')</script>&\"";
+    private const string HostileText = "<script>alert('x')</script>&\"";
 
     [Fact]
     public void The_page_holds_both_tables_the_comparison_and_the_charts()
@@ -42,9 +42,18 @@ public sealed partial class ReportBuilderTests
         Assert.Contains("not compared: one round", page, StringComparison.Ordinal);
         foreach (
             var chart in (string[])
-                ["percentiles", "time", "cycles", "latency-cycle", "latency-operation", "pool", .. Eighteen, "waits"]
+                [
+                    "percentiles",
+                    "time",
+                    "cycles",
+                    "latency-cycle",
+                    "latency-operation",
+                    "pool",
+                    .. CockroachCharts,
+                    "waits",
+                ]
         )
-            Assert.True(Draws(page, chart), $"{chart} is not there");
+            Assert.True(HasChart(page, chart), $"{chart} is not there");
     }
 
     [Fact]
@@ -56,10 +65,10 @@ public sealed partial class ReportBuilderTests
         };
         direct = direct with { Samples = [.. direct.Samples.Select(Without)] };
 
-        Assert.True(Draws(ReportBuilder.Build([direct]), "kv-latency"));
+        Assert.True(HasChart(ReportBuilder.Build([direct]), "kv-latency"));
         Assert.Contains("mean 0, max 0", ReportBuilder.Build([direct]), StringComparison.Ordinal);
         Assert.False(
-            Draws(ReportBuilder.Build([direct with { Options = new Dictionary<string, string>() }]), "kv-latency")
+            HasChart(ReportBuilder.Build([direct with { Options = new Dictionary<string, string>() }]), "kv-latency")
         );
 
         static MetricSample Without(MetricSample sample) =>
@@ -101,7 +110,7 @@ public sealed partial class ReportBuilderTests
             SampleRuns.Cockroach(SampleRuns.Managed()),
         ]);
 
-        Assert.All(Eighteen, chart => Assert.True(Draws(page, chart), $"{chart} is not there"));
+        Assert.All(CockroachCharts, chart => Assert.True(HasChart(page, chart), $"{chart} is not there"));
         Assert.Contains("admission_granter_slots_exhausted_duration_kv", page, StringComparison.Ordinal);
         Assert.DoesNotContain("PostgreSQL equivalent", page, StringComparison.Ordinal);
     }
@@ -161,20 +170,20 @@ public sealed partial class ReportBuilderTests
     {
         var page = ReportBuilder.Build([SampleRuns.Direct()]);
 
-        var noted = NotedVersion().Match(page).Groups[1].Value;
+        var noted = NotedVersionRegex().Match(page).Groups[1].Value;
         Assert.Contains($"version=\"{noted}\"", page, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Every_value_is_escaped()
     {
-        var clean = Scripts().Count(ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed()]));
-        var direct = Poison(SampleRuns.Direct());
-        var managed = Poison(SampleRuns.Managed());
+        var clean = ScriptsRegex().Count(ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed()]));
+        var direct = AddHostileText(SampleRuns.Direct());
+        var managed = AddHostileText(SampleRuns.Managed());
 
         var page = ReportBuilder.Build([direct, managed]);
 
-        Assert.Equal(clean, Scripts().Count(page));
+        Assert.Equal(clean, ScriptsRegex().Count(page));
         Assert.DoesNotContain("alert('x')", page, StringComparison.Ordinal);
         Assert.Contains("&lt;script&gt;", page, StringComparison.Ordinal);
     }
@@ -203,7 +212,7 @@ public sealed partial class ReportBuilderTests
         ]);
 
         Assert.Contains("\"id\":\"latency-cycle\"", page, StringComparison.Ordinal);
-        Assert.False(Draws(page, "memory"));
+        Assert.False(HasChart(page, "memory"));
         Assert.Contains("The database was not sampled during these runs.", page, StringComparison.Ordinal);
     }
 
@@ -232,7 +241,7 @@ public sealed partial class ReportBuilderTests
             Connections = 64,
             StartTime = run.StartTime,
             EndTime = run.StartTime.AddSeconds(16),
-            Operations = [SampleRuns.Operation("__cycle__", 250)],
+            Operations = [SampleRuns.CreateOperation("__cycle__", 250)],
             Connect = run.Connect,
             Errors = [],
             Retries = 0,
@@ -262,51 +271,51 @@ public sealed partial class ReportBuilderTests
 
         var page = ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed(), trains]);
 
-        Assert.Equal(2, Articles().Count(page));
+        Assert.Equal(2, ArticlesRegex().Count(page));
     }
 
-    private static bool Draws(string page, string chart) =>
+    private static bool HasChart(string page, string chart) =>
         page.Contains($"\"id\":\"{chart}\"", StringComparison.Ordinal);
 
-    private static RunResult Poison(RunResult run) =>
+    private static RunResult AddHostileText(RunResult run) =>
         run with
         {
-            RunName = run.RunName + Evil,
-            Target = run.Target + Evil,
-            Workload = Evil,
-            Uri = Evil,
-            ServerVersion = Evil,
-            Partial = Evil,
-            Arguments = new Dictionary<string, string> { [Evil] = Evil },
-            Options = new Dictionary<string, string> { [Evil] = Evil, ["command"] = Evil },
+            RunName = run.RunName + HostileText,
+            Target = run.Target + HostileText,
+            Workload = HostileText,
+            Uri = HostileText,
+            ServerVersion = HostileText,
+            Partial = HostileText,
+            Arguments = new Dictionary<string, string> { [HostileText] = HostileText },
+            Options = new Dictionary<string, string> { [HostileText] = HostileText, ["command"] = HostileText },
             Operations =
             [
                 .. run.Operations.Select(operation =>
                     operation with
                     {
-                        Id = operation.Id == "status" ? Evil : operation.Id,
+                        Id = operation.Id == "status" ? HostileText : operation.Id,
                     }
                 ),
             ],
-            Errors = [new ErrorCount(Evil, Evil, 3, Evil)],
-            Statements = [new StatementActivity(Evil, 3, 3, 3, null)],
+            Errors = [new ErrorCount(HostileText, HostileText, 3, HostileText)],
+            Statements = [new StatementActivity(HostileText, 3, 3, 3, null)],
             Timeline =
             [
                 .. run.Timeline.Select(point =>
                     point with
                     {
-                        Operation = point.Operation == "status" ? Evil : point.Operation,
+                        Operation = point.Operation == "status" ? HostileText : point.Operation,
                     }
                 ),
             ],
         };
 
     [GeneratedRegex("Apache ECharts ([0-9.]+[0-9])")]
-    private static partial Regex NotedVersion();
+    private static partial Regex NotedVersionRegex();
 
     [GeneratedRegex("<script")]
-    private static partial Regex Scripts();
+    private static partial Regex ScriptsRegex();
 
     [GeneratedRegex("<article>")]
-    private static partial Regex Articles();
+    private static partial Regex ArticlesRegex();
 }

@@ -13,9 +13,9 @@ public sealed class ReportCommandTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void It_prints_where_the_report_is()
+    public void The_command_prints_the_report_s_path()
     {
-        RunResultFile.Write(RunResultFile.PathFor(_directory, "flights.direct"), SampleRuns.Direct());
+        RunResultFile.Write(RunResultFile.GetPath(_directory, "flights.direct"), SampleRuns.Direct());
 
         Assert.Equal(0, Run(_directory));
         Assert.Equal(Path.Combine(_directory, "report.html"), _output.ToString().Trim());
@@ -23,9 +23,9 @@ public sealed class ReportCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_result_is_left_out_and_named()
+    public void A_damaged_result_is_skipped_and_named()
     {
-        RunResultFile.Write(RunResultFile.PathFor(_directory, "flights.direct"), SampleRuns.Direct());
+        RunResultFile.Write(RunResultFile.GetPath(_directory, "flights.direct"), SampleRuns.Direct());
         File.WriteAllText(Path.Combine(_directory, "torn.run.json"), "{\"schema\":1,");
 
         Assert.Equal(1, Run(_directory));

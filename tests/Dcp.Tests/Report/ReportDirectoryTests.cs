@@ -72,7 +72,7 @@ public sealed class ReportDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void An_empty_directory_is_an_error_that_says_what_is_missing() =>
+    public void An_empty_directory_is_an_error_that_reports_what_is_missing() =>
         Assert.Contains("no result files (*.run.json) found", Fails(), StringComparison.Ordinal);
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class ReportDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_broken_file_is_named()
+    public void A_broken_file_is_reported()
     {
         Write(SampleRuns.Direct(), "a");
         File.WriteAllText(Path.Combine(_directory, "b.run.json"), "{\"schema\":1,");
@@ -93,7 +93,7 @@ public sealed class ReportDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void A_copy_of_a_run_is_named()
+    public void A_copy_of_a_run_is_reported()
     {
         Write(SampleRuns.Direct(), "a");
         Write(SampleRuns.Direct(), "b");
@@ -103,5 +103,5 @@ public sealed class ReportDirectoryTests : IDisposable
 
     private string Fails() => Assert.Throws<InvalidDataException>(() => ReportBuilder.Write(_directory)).Message;
 
-    private void Write(RunResult run, string name) => RunResultFile.Write(RunResultFile.PathFor(_directory, name), run);
+    private void Write(RunResult run, string name) => RunResultFile.Write(RunResultFile.GetPath(_directory, name), run);
 }

@@ -8,22 +8,25 @@ public sealed class RunGroupTests
     public void Rounds_of_a_target_are_one_target_with_medians_and_ranges()
     {
         var group = Assert.Single(
-            RunGroup.Make([.. SampleRuns.Rounds("dcp", 0.5, 0.4, 0.6), .. SampleRuns.Rounds("direct", 1.0, 1.2, 1.1)])
+            RunGroup.CreateAll([
+                .. SampleRuns.Rounds("dcp", 0.5, 0.4, 0.6),
+                .. SampleRuns.Rounds("direct", 1.0, 1.2, 1.1),
+            ])
         );
 
         Assert.Equal(["direct", "dcp"], group.Targets.Select(target => target.Name));
         Assert.Equal(["direct", "through dcp"], group.Targets.Select(target => target.Label));
         Assert.Equal([3, 3], group.Targets.Select(target => target.Rounds.Count));
-        var mean = group.Baseline.Of("__cycle__", one => one.MeanMs)!.Value;
+        var mean = group.Baseline.GetStats("__cycle__", one => one.MeanMs)!.Value;
         Assert.Equal((3016, 2742, 3290), (Math.Round(mean.Median), Math.Round(mean.Low), Math.Round(mean.High)));
         Assert.Equal(1.1 * 2741.8, group.Baseline.Cycle!.MeanMs, 6);
-        Assert.Empty(group.Differences());
+        Assert.Empty(group.GetDifferences());
     }
 
     [Fact]
     public void A_control_without_the_runs_that_it_repeats_is_a_run_like_another()
     {
-        var group = Assert.Single(RunGroup.Make([SampleRuns.Direct() with { IsControl = true }]));
+        var group = Assert.Single(RunGroup.CreateAll([SampleRuns.Direct() with { IsControl = true }]));
 
         Assert.Equal("direct", group.Baseline.Name);
         Assert.Null(group.Control);
@@ -33,7 +36,7 @@ public sealed class RunGroupTests
     public void Any_number_of_targets_is_compared_with_the_direct_one()
     {
         var group = Assert.Single(
-            RunGroup.Make([
+            RunGroup.CreateAll([
                 SampleRuns.Managed() with
                 {
                     Target = "pgbouncer",
@@ -45,7 +48,7 @@ public sealed class RunGroupTests
         );
 
         Assert.Equal("direct", group.Baseline.Label);
-        Assert.Equal(["t0", "t1", "t2"], group.Targets.Select(target => target.Role));
+        Assert.Equal(["t0", "t1", "t2"], group.Targets.Select(target => target.CssClass));
         Assert.All(group.Others, other =>
             Assert.Equal(0.42, group.Compare(other, "__cycle__", one => one.MeanMs)!.Ratio, 6)
         );
@@ -63,7 +66,7 @@ public sealed class RunGroupTests
             EndTime = direct.EndTime.AddSeconds(9),
         };
 
-        var group = Assert.Single(RunGroup.Make([direct, few]));
+        var group = Assert.Single(RunGroup.CreateAll([direct, few]));
 
         Assert.Equal(
             ["direct, 512 connections", "direct, 64 connections"],
@@ -76,14 +79,14 @@ public sealed class RunGroupTests
     [InlineData(new[] { 5.0, 1.0, 3.0 }, 3.0)]
     [InlineData(new[] { 4.0, 1.0, 3.0, 2.0 }, 2.5)]
     public void The_median_is_in_the_middle(double[] rounds, double expected) =>
-        Assert.Equal(expected, Figure.Of(rounds.Select(one => (double?)one))!.Value.Median);
+        Assert.Equal(expected, RoundStats.From(rounds.Select(one => (double?)one))!.Value.Median);
 
     [Fact]
     public void The_parts_of_the_time_add_up_to_the_cycle()
     {
         var run = SampleRuns.Managed();
 
-        var parts = TimeParts.Of(run)!;
+        var parts = TimeParts.From(run)!;
 
         // By hand: four operations of 1,146.7 ms a cycle in all (2,730.3 x 0.42), of 8,192 cycles.
         Assert.Equal(2741.8 * 0.42, parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Rest, 6);
@@ -101,7 +104,7 @@ public sealed class RunGroupTests
         var run = SampleRuns.Managed();
         run = run with { PoolWait = run.PoolWait! with { TotalMs = 8192.0 * 2000 } };
 
-        var parts = TimeParts.Of(run)!;
+        var parts = TimeParts.From(run)!;
 
         Assert.Equal(2741.8 * 0.42, parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Rest, 6);
         Assert.Equal(0, parts.Rest, 6);
@@ -113,7 +116,7 @@ public sealed class RunGroupTests
         var run = SampleRuns.Managed();
         run = run with { Options = new Dictionary<string, string>(run.Options) { ["warmup"] = "3" } };
 
-        Assert.Equal(812_345.0 / (8192 + 256), TimeParts.Of(run)!.PoolWait!.Value, 6);
+        Assert.Equal(812_345.0 / (8192 + 256), TimeParts.From(run)!.PoolWait!.Value, 6);
     }
 
     [Fact]
@@ -134,7 +137,7 @@ public sealed class RunGroupTests
         Assert.Equal(
             "dcp workload run flights --uri postgresql://pgb@127.0.0.1:5432/defaultdb --workers 4 -c 512 --target 'it'\\''s' --name flights.direct "
                 + "-i 8192 --no-prepare --args '{\"batch_size\":\"64\",\"delay\":\"100\"}' --out .",
-            RunCommandLine.For(run)
+            RunCommandLine.Format(run)
         );
     }
 }

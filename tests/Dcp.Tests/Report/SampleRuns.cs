@@ -3,16 +3,16 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Tests.Report;
 
-/// <summary>Results of runs that never were, with figures of a believable size.</summary>
+/// <summary>Results of runs that never were, with stats of a believable size.</summary>
 internal static class SampleRuns
 {
-    private static readonly string[] Timed = ["__cycle__", "status"];
+    private static readonly string[] TimedOperations = ["__cycle__", "status"];
     private static readonly DateTimeOffset Start = new(2026, 3, 14, 9, 26, 53, TimeSpan.Zero);
 
-    public static RunResult Direct() => Make("direct", 1, sessions: 512, seconds: 100);
+    public static RunResult Direct() => Create("direct", 1, sessions: 512, seconds: 100);
 
     public static RunResult Managed() =>
-        Make("managed", 0.42, sessions: 8, seconds: 80) with
+        Create("managed", 0.42, sessions: 8, seconds: 80) with
         {
             PoolWait = new PoolWait(812_345, 40_960, 412),
         };
@@ -21,7 +21,7 @@ internal static class SampleRuns
     public static IEnumerable<RunResult> Rounds(string target, params IEnumerable<double> factors) =>
         factors.Select(
             (factor, index) =>
-                Make(target, factor, sessions: 8, seconds: (int)(100 * factor)) with
+                Create(target, factor, sessions: 8, seconds: (int)(100 * factor)) with
                 {
                     RunName = $"flights.{target}.{index + 1}",
                     StartTime = Start.AddMinutes(10 * index),
@@ -42,7 +42,7 @@ internal static class SampleRuns
             ],
         };
 
-    public static OperationResult Operation(string id, double mean) =>
+    public static OperationResult CreateOperation(string id, double mean) =>
         new(id, 512, 8192, mean, mean * 0.92, mean * 1.8, mean * 2.1, mean * 2.7, mean * 5, "");
 
     private static string[] CockroachMetrics =>
@@ -71,7 +71,7 @@ internal static class SampleRuns
             MetricTable.SchedulingP99,
         ];
 
-    private static RunResult Make(string target, double factor, int sessions, int seconds) =>
+    private static RunResult Create(string target, double factor, int sessions, int seconds) =>
         new()
         {
             RunName = $"flights.{target}",
@@ -87,20 +87,20 @@ internal static class SampleRuns
             EndTime = Start.AddSeconds(seconds),
             Operations =
             [
-                Operation("__cycle__", 2741.8 * factor),
-                Operation("inventory", 1010 * factor),
-                Operation("price", 330.2 * factor),
-                Operation("schedule", 137.5 * factor),
-                Operation("status", 1252.6 * factor),
+                CreateOperation("__cycle__", 2741.8 * factor),
+                CreateOperation("inventory", 1010 * factor),
+                CreateOperation("price", 330.2 * factor),
+                CreateOperation("schedule", 137.5 * factor),
+                CreateOperation("status", 1252.6 * factor),
             ],
-            Connect = Operation("__connect__", 210 * factor),
+            Connect = CreateOperation("__connect__", 210 * factor),
             Errors = [],
             Retries = 0,
             Reconnects = 0,
             Timeline =
             [
                 .. from second in Enumerable.Range(0, seconds)
-                from id in Timed
+                from id in TimedOperations
                 let wave = 1 + (0.3 * Math.Sin(second / 5.0)) + (second % 7 * 0.02)
                 let mean = (id == "status" ? 1252 : 2741) * factor * wave
                 select new TimelinePoint(
@@ -167,7 +167,7 @@ internal static class SampleRuns
             [MetricTable.BlockRead] = 0.3 * wave,
             [MetricTable.WalSync] = 6 * wave,
             [MetricTable.CommitMean] = 9 * wave,
-            [MetricTable.BeyondCores] = sessions * 0.7 * wave,
+            [MetricTable.SessionsBeyondCores] = sessions * 0.7 * wave,
             [MetricTable.RunQueue] = sessions * 0.3 * wave,
             [MetricTable.SchedulingMean] = 4 * factor * wave,
         };

@@ -80,7 +80,7 @@ public sealed class CockroachSourceTests
     }
 
     [Fact]
-    public void A_counter_that_began_anew_is_a_gap()
+    public void A_counter_reset_is_a_gap()
     {
         CockroachMetrics metrics = new(_time);
         metrics.Translate(PrometheusText.Parse(CockroachPage.At(9)), "", new Dictionary<string, double>());
@@ -129,7 +129,7 @@ public sealed class CockroachSourceTests
         );
 
     [Fact]
-    public void Statements_are_the_difference_of_two_looks()
+    public void Statements_are_the_difference_of_two_polls()
     {
         Dictionary<string, double[]> first = new()
         {
@@ -157,8 +157,8 @@ public sealed class CockroachSourceTests
     {
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
-        List<string> asked = [];
-        var server = ServeAsync(listener, tag, asked);
+        List<string> requests = [];
+        var server = ServeAsync(listener, tag, requests);
         CockroachSource source = new([new Uri($"http://{listener.LocalEndpoint}")], "CockroachDB", _time);
         await using (source)
         {
@@ -167,19 +167,19 @@ public sealed class CockroachSourceTests
             Dictionary<string, double> values = [];
             await source.ReadAsync(values, Cancellation);
             await server;
-            Assert.Equal(["GET /_status/vars HTTP/1.1", "GET /_status/vars HTTP/1.1"], asked);
+            Assert.Equal(["GET /_status/vars HTTP/1.1", "GET /_status/vars HTTP/1.1"], requests);
             return values;
         }
     }
 
     /// <summary>Answers two requests with two pages.</summary>
-    private static async Task ServeAsync(TcpListener listener, string tag, List<string> asked)
+    private static async Task ServeAsync(TcpListener listener, string tag, List<string> requests)
     {
         for (var step = 1; step <= 2; step++)
         {
             using var client = await listener.AcceptTcpClientAsync(Cancellation);
             using StreamReader reader = new(client.GetStream());
-            asked.Add(await reader.ReadLineAsync(Cancellation) ?? "");
+            requests.Add(await reader.ReadLineAsync(Cancellation) ?? "");
             while (await reader.ReadLineAsync(Cancellation) is { Length: > 0 })
             {
                 // Headers.

@@ -28,16 +28,16 @@ public sealed class ConsoleSourceTests
     }
 
     [Fact]
-    public void Waiting_is_what_grew_since_the_start_of_the_figures()
+    public void Waiting_is_what_grew_since_the_start_of_the_stats()
     {
-        Assert.Null(_source.WaitSince(_time.GetUtcNow()));
+        Assert.Null(_source.GetWaitSince(_time.GetUtcNow()));
         Read(1, 4, 900);
         var start = _time.GetUtcNow();
         Read(5_000_000, 10, 800);
         Read(6_500_000, 40, 300);
 
-        Assert.Equal(new PoolWait(1500, 30, 800), _source.WaitSince(start));
-        Assert.Equal(new PoolWait(6_499.999, 36, 900), _source.WaitSince(start - TimeSpan.FromSeconds(1)));
+        Assert.Equal(new PoolWait(1500, 30, 800), _source.GetWaitSince(start));
+        Assert.Equal(new PoolWait(6_499.999, 36, 900), _source.GetWaitSince(start - TimeSpan.FromSeconds(1)));
 
         void Read(long wait, long assignments, int longestMs)
         {
@@ -57,11 +57,11 @@ public sealed class ConsoleSourceTests
             _time.Advance(1);
         }
 
-        Assert.Equal(new PoolWait(2.5, 25, 0), _source.WaitSince(start));
+        Assert.Equal(new PoolWait(2.5, 25, 0), _source.GetWaitSince(start));
     }
 
     [Fact]
-    public void The_rows_of_other_databases_are_left_out()
+    public void The_rows_of_other_databases_are_skipped()
     {
         ConsoleSource source = new(PostgresUri.ParseConsole("postgresql://admin@127.0.0.1:1"), "app", _time);
         var start = _time.GetUtcNow();
@@ -71,7 +71,7 @@ public sealed class ConsoleSourceTests
             _time.Advance(1);
         }
 
-        Assert.Equal(new PoolWait(1, 1000, 0), source.WaitSince(start));
+        Assert.Equal(new PoolWait(1, 1000, 0), source.GetWaitSince(start));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class ConsoleSourceTests
         _time.Advance(1);
         _source.ReadStatistics([after]);
 
-        Assert.Equal(7, _source.WaitSince(start)!.Assignments);
+        Assert.Equal(7, _source.GetWaitSince(start)!.Assignments);
     }
 
     private static Dictionary<string, string> Pool(

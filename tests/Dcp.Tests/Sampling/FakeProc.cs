@@ -7,13 +7,13 @@ internal sealed class FakeProc : IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
-    public void Host(string line, int cores) =>
+    public void WriteHostStat(string line, int cores) =>
         File.WriteAllText(
             Path.Combine(Root, "stat"),
             line + "\n" + string.Concat(Enumerable.Range(0, cores).Select(n => $"cpu{n} 0\n")) + "intr 5\n"
         );
 
-    public void Process(
+    public void WriteProcess(
         int pid,
         string name,
         int user,
@@ -35,7 +35,7 @@ internal sealed class FakeProc : IDisposable
         );
     }
 
-    public void Children(int pid, params int[] children) =>
+    public void WriteChildren(int pid, params int[] children) =>
         Write($"{pid}/task/{pid}/children", string.Concat(children.Select(child => $"{child} ")));
 
     public void Write(string file, string text)
@@ -45,5 +45,5 @@ internal sealed class FakeProc : IDisposable
         File.WriteAllText(path, text);
     }
 
-    public void End(int pid) => Directory.Delete(Path.Combine(Root, $"{pid}"), recursive: true);
+    public void RemoveProcess(int pid) => Directory.Delete(Path.Combine(Root, $"{pid}"), recursive: true);
 }

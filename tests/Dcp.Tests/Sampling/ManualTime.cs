@@ -14,9 +14,9 @@ internal sealed class ManualTime : TimeProvider
     public void Advance(double seconds) => _ticks += TimeSpan.FromSeconds(seconds).Ticks;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        new Silent();
+        new NeverFiringTimer();
 
-    private sealed class Silent : ITimer
+    private sealed class NeverFiringTimer : ITimer
     {
         public bool Change(TimeSpan dueTime, TimeSpan period) => true;
 

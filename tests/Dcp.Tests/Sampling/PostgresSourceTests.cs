@@ -47,12 +47,12 @@ public sealed class PostgresSourceTests
         statements.AddText(1, "UPDATE  a\n SET b = $1");
         statements.AddText(2, "COMMIT");
         statements.AddText(3, "select queryid from pg_stat_statements(false)");
-        Look(0, (1, 100, 1000, 100), (2, 50, 10, 0));
-        Look(1, (1, 110, 1100, 110), (2, 50, 10, 0));
+        Poll(0, (1, 100, 1000, 100), (2, 50, 10, 0));
+        Poll(1, (1, 110, 1100, 110), (2, 50, 10, 0));
         var start = _time.GetUtcNow().AddMilliseconds(500);
         _time.Advance(1);
         statements.AddLockWaits(1, 3);
-        var values = Look(0, (1, 130, 1160, 150), (2, 60, 40, 0), (3, 5, 1, 5));
+        var values = Poll(0, (1, 130, 1160, 150), (2, 60, 40, 0), (3, 5, 1, 5));
 
         Assert.Equal(35, values[MetricTable.Queries]);
         Assert.Equal(91.0 / 35, values[MetricTable.StatementMean], 6);
@@ -62,10 +62,10 @@ public sealed class PostgresSourceTests
                 new StatementActivity("UPDATE a SET b = $1", 20, 60, 40, 3000),
                 new StatementActivity("COMMIT", 10, 30, 0, 0),
             ],
-            statements.Since(start)
+            statements.GetActivitySince(start)
         );
 
-        Dictionary<string, double> Look(double seconds, params (long Id, long Calls, double Ms, long Rows)[] totals)
+        Dictionary<string, double> Poll(double seconds, params (long Id, long Calls, double Ms, long Rows)[] totals)
         {
             _time.Advance(seconds);
             Dictionary<string, double> metrics = [];

@@ -16,16 +16,16 @@ public sealed class ProcessSourceTests : IDisposable
     [Fact]
     public async Task Cpu_is_the_growth_of_the_process_and_its_children_over_all_cores()
     {
-        _proc.Host("cpu 0 0 0 0 0 0 0 0 0 0", cores: 2);
-        _proc.Process(10, "postgres", 100, 50);
-        _proc.Process(11, "odd ) name (", 10, 10);
-        _proc.Children(10, 11);
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 2);
+        _proc.WriteProcess(10, "postgres", 100, 50);
+        _proc.WriteProcess(11, "odd ) name (", 10, 10);
+        _proc.WriteChildren(10, 11);
         var source = NewSource();
         Assert.False((await Read(source)).ContainsKey("cpu"));
 
         _time.Advance(2);
-        _proc.Process(10, "postgres", 110, 50);
-        _proc.Process(11, "odd ) name (", 50, 70);
+        _proc.WriteProcess(10, "postgres", 110, 50);
+        _proc.WriteProcess(11, "odd ) name (", 50, 70);
 
         // 110 ticks of 10 ms in 2 s on 2 cores.
         Assert.Equal(27.5, (await Read(source))["cpu"], 6);
@@ -34,13 +34,13 @@ public sealed class ProcessSourceTests : IDisposable
     [Fact]
     public async Task A_quick_reading_after_a_slow_one_shows_no_more_than_there_is()
     {
-        _proc.Host("cpu 0 0 0 0 0 0 0 0 0 0", cores: 4);
-        _proc.Process(10, "postgres", 0, 0);
-        ProcessSource source = new(new ProcFiles(_proc.Root), 10, "cpu", null, new Moments(0, 4, 5, 5));
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 4);
+        _proc.WriteProcess(10, "postgres", 0, 0);
+        ProcessSource source = new(new ProcFiles(_proc.Root), 10, "cpu", null, new ScriptedTime(0, 4, 5, 5));
         await Read(source);
 
         // 3 s on one core between the middles of both readings, of which the first took 4 s.
-        _proc.Process(10, "postgres", 300, 0);
+        _proc.WriteProcess(10, "postgres", 300, 0);
 
         Assert.Equal(25, (await Read(source))["cpu"], 6);
     }
@@ -48,35 +48,35 @@ public sealed class ProcessSourceTests : IDisposable
     [Fact]
     public async Task The_time_of_a_child_that_ended_is_kept()
     {
-        _proc.Host("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
-        _proc.Process(10, "postgres", 0, 0);
-        _proc.Process(11, "postgres", 40, 0);
-        _proc.Children(10, 11);
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
+        _proc.WriteProcess(10, "postgres", 0, 0);
+        _proc.WriteProcess(11, "postgres", 40, 0);
+        _proc.WriteChildren(10, 11);
         var source = NewSource();
         await Read(source);
 
         _time.Advance(1);
-        _proc.End(11);
-        _proc.Children(10);
-        _proc.Process(10, "postgres", 5, 0, childrenUser: 60);
+        _proc.RemoveProcess(11);
+        _proc.WriteChildren(10);
+        _proc.WriteProcess(10, "postgres", 5, 0, childrenUser: 60);
 
         Assert.Equal(25, (await Read(source))["cpu"], 6);
     }
 
     [Fact]
-    public async Task Memory_is_the_sum_of_what_is_each_ones_share_and_forgets_who_left()
+    public async Task Memory_is_the_sum_of_the_PSS_of_live_processes()
     {
-        _proc.Host("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
-        _proc.Process(10, "postgres", 0, 0, pssKb: 1024);
-        _proc.Process(11, "postgres", 0, 0, pssKb: 2048);
-        _proc.Process(12, "postgres", 0, 0, pssKb: 4096);
-        _proc.Children(10, 11, 12);
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
+        _proc.WriteProcess(10, "postgres", 0, 0, pssKb: 1024);
+        _proc.WriteProcess(11, "postgres", 0, 0, pssKb: 2048);
+        _proc.WriteProcess(12, "postgres", 0, 0, pssKb: 4096);
+        _proc.WriteChildren(10, 11, 12);
         var source = NewSource();
         Assert.Equal(7, (await Read(source))["memory"]);
 
-        _proc.End(12);
-        _proc.Children(10, 11);
-        _proc.Process(11, "postgres", 0, 0, pssKb: 3072);
+        _proc.RemoveProcess(12);
+        _proc.WriteChildren(10, 11);
+        _proc.WriteProcess(11, "postgres", 0, 0, pssKb: 3072);
 
         Assert.Equal(4, (await Read(source))["memory"]);
     }
@@ -84,12 +84,12 @@ public sealed class ProcessSourceTests : IDisposable
     [Fact]
     public async Task With_many_processes_memory_is_read_of_some_at_a_time()
     {
-        _proc.Host("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
-        _proc.Process(10, "postgres", 0, 0, pssKb: 1024);
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
+        _proc.WriteProcess(10, "postgres", 0, 0, pssKb: 1024);
         int[] children = [.. Enumerable.Range(100, 149)];
         foreach (var child in children)
-            _proc.Process(child, "postgres", 0, 0, pssKb: 1024);
-        _proc.Children(10, children);
+            _proc.WriteProcess(child, "postgres", 0, 0, pssKb: 1024);
+        _proc.WriteChildren(10, children);
         var source = NewSource();
 
         Assert.Equal(64, (await Read(source))["memory"]);
@@ -99,9 +99,9 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_process_that_is_gone_is_a_gap()
+    public async Task A_process_that_has_exited_is_a_gap()
     {
-        _proc.Host("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
+        _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
 
         Assert.Empty(await Read(NewSource()));
     }
@@ -110,10 +110,10 @@ public sealed class ProcessSourceTests : IDisposable
     public async Task The_host_is_busy_when_it_neither_idles_nor_waits_for_a_disk()
     {
         HostSource source = new(new ProcFiles(_proc.Root), _time);
-        _proc.Host("cpu  100 0 100 1000 50 0 0 0 0 0", cores: 2);
+        _proc.WriteHostStat("cpu  100 0 100 1000 50 0 0 0 0 0", cores: 2);
         Assert.Empty(await Read(source));
 
-        _proc.Host("cpu  120 0 110 1050 60 5 5 0 7 0", cores: 2);
+        _proc.WriteHostStat("cpu  120 0 110 1050 60 5 5 0 7 0", cores: 2);
 
         Assert.Equal(40, (await Read(source))[MetricTable.HostCpu], 6);
     }
@@ -147,7 +147,7 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task Pressure_is_the_part_of_the_time_in_which_somebody_waited_for_a_core()
+    public async Task Pressure_is_the_share_of_time_in_which_a_task_waited_for_a_core()
     {
         HostSource source = new(new ProcFiles(_proc.Root), _time);
         _proc.Write(
@@ -168,14 +168,14 @@ public sealed class ProcessSourceTests : IDisposable
     [Fact]
     public async Task Waiting_for_a_core_is_added_up_over_processes_old_and_new()
     {
-        _proc.Children(10, 11);
+        _proc.WriteChildren(10, 11);
         _proc.Write("10/schedstat", "5 1000000000 100\n");
         _proc.Write("11/schedstat", "5 2000000000 200\n");
         RunQueueSource source = new(new ProcFiles(_proc.Root), 10, _time);
         Assert.Empty(await Read(source));
 
         _time.Advance(2);
-        _proc.Children(10, 11, 12);
+        _proc.WriteChildren(10, 11, 12);
         _proc.Write("10/schedstat", "5 1000000000 100\n");
         _proc.Write("11/schedstat", "5 5000000000 1200\n");
         _proc.Write("12/schedstat", "5 1000000000 1000\n");
@@ -205,7 +205,7 @@ public sealed class ProcessSourceTests : IDisposable
     private ProcessSource NewSource() => new(new ProcFiles(_proc.Root), 10, "cpu", "memory", _time);
 
     /// <summary>A clock that shows these seconds, one after the other.</summary>
-    private sealed class Moments(params int[] seconds) : TimeProvider
+    private sealed class ScriptedTime(params int[] seconds) : TimeProvider
     {
         private int _next;
 

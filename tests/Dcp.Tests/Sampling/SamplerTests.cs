@@ -21,7 +21,7 @@ public sealed class SamplerTests
     }
 
     [Fact]
-    public async Task Samples_from_before_the_run_are_left_out()
+    public async Task Samples_from_before_the_run_are_skipped()
     {
         var sampler = Sampler.Start([new Source("good", fails: false)], TimeProvider.System);
 
@@ -51,7 +51,7 @@ public sealed class SamplerTests
     }
 
     [Fact]
-    public void A_rate_needs_two_readings_and_starts_anew_when_the_counter_does()
+    public void A_rate_needs_two_readings_and_starts_again_when_the_counter_does()
     {
         ManualTime time = new();
         CounterRate rate = new(time);

@@ -18,7 +18,7 @@ public sealed class LdapTests
         Assert.Equal(["one", "two"], options.Servers);
         Assert.Equal(
             (1389, true, false, "uid=", ",dc=example,dc=net", null),
-            (options.Port, options.StartTls, options.Encrypted, options.Prefix, options.Suffix, options.BaseDn)
+            (options.Port, options.StartTls, options.UsesLdaps, options.Prefix, options.Suffix, options.BaseDn)
         );
     }
 
@@ -32,7 +32,7 @@ public sealed class LdapTests
         LdapScope.One,
         "(|(uid=$username)(mail=$username))"
     )]
-    public void An_address_says_it_all(string url, int port, string attribute, object scope, string? filter)
+    public void A_URL_sets_all_options(string url, int port, string attribute, object scope, string? filter)
     {
         var options = LdapOptions.Parse($"ldapurl=\"{url}\"", out _)!;
 
@@ -49,7 +49,7 @@ public sealed class LdapTests
     [InlineData("ldapurl=\"ftp://h/\"", "ldapurl must begin with ldap:// or ldaps://")]
     [InlineData("ldapurl=\"ldaps://h/\" ldaptls=1", "ldaps and ldaptls are mutually exclusive")]
     [InlineData("ldapserver=\"h", "unterminated quoted string")]
-    public void Options_that_make_no_sense_are_refused(string text, string expected)
+    public void Options_that_make_no_sense_are_rejected(string text, string expected)
     {
         Assert.Null(LdapOptions.Parse(text, out var wrong));
         Assert.Equal(expected, wrong);
@@ -79,7 +79,7 @@ public sealed class LdapTests
     [InlineData("(uid:=a)")]
     [InlineData("(uid=\\zz)")]
     [InlineData("(=a)")]
-    public void Invalid_filters_are_refused(string filter) =>
+    public void Invalid_filters_are_rejected(string filter) =>
         Assert.False(LdapFilter.TryWrite(filter, new AsnWriter(AsnEncodingRules.BER)));
 
     [Fact]
@@ -117,13 +117,13 @@ public sealed class LdapTests
     [InlineData("ldapprefix=\"uid=\" ldapsuffix=\",dc=x\"", "uid=erin,dc=x")]
     [InlineData("ldapbasedn=\"dc=x\"", "|uid=erin,dc=x")]
     [InlineData("ldapbasedn=\"dc=x\" ldapsearchfilter=\"(mail=$username)\"", "|uid=erin,dc=x")]
-    public async Task The_directory_judges_a_password(string how, string bound)
+    public async Task The_LDAP_server_verifies_a_password(string mode, string bound)
     {
-        await using FakeDirectory directory = new();
-        var options = $"ldapserver=127.0.0.1 ldapport={directory.Port} {how}";
+        await using FakeLdapServer directory = new();
+        var options = $"ldapserver=127.0.0.1 ldapport={directory.Port} {mode}";
 
         Assert.Null(await CheckAsync(options));
-        Assert.Equal(bound, string.Join('|', directory.Bound));
+        Assert.Equal(bound, string.Join('|', directory.BoundNames));
         Assert.Equal("ldap: password does not match", await CheckAsync(options, "guess"));
     }
 
@@ -132,7 +132,7 @@ public sealed class LdapTests
     [InlineData(2, "ldap: more than one entry for the user")]
     public async Task Only_one_entry_may_be_the_users(int found, string expected)
     {
-        await using FakeDirectory directory = new() { Found = found };
+        await using FakeLdapServer directory = new() { SearchResultCount = found };
 
         Assert.Equal(expected, await CheckAsync($"ldapserver=127.0.0.1 ldapport={directory.Port} ldapbasedn=dc=x"));
     }
@@ -143,7 +143,7 @@ public sealed class LdapTests
     [InlineData(0x4100)]
     public async Task Only_result_0_lets_a_user_in(int result)
     {
-        await using FakeDirectory directory = new() { Verdict = result };
+        await using FakeLdapServer directory = new() { BindResult = result };
 
         Assert.Equal(
             $"ldap: could not bind as the user: result {result}",
@@ -152,14 +152,14 @@ public sealed class LdapTests
     }
 
     [Fact]
-    public async Task The_next_server_is_asked_when_one_does_not_answer_in_time()
+    public async Task The_next_server_is_tried_after_a_timeout()
     {
-        await using FakeDirectory directory = new();
+        await using FakeLdapServer directory = new();
 
         Assert.Null(
             await CheckAsync(
                 $"ldapserver=\"127.0.0.1 127.0.0.1\" ldapport={directory.Port} ldapbasedn=dc=x",
-                clock: new FirstIsLate()
+                clock: new FirstTimerExpiredTime()
             )
         );
     }
@@ -167,7 +167,7 @@ public sealed class LdapTests
     [Fact]
     public async Task A_certificate_file_that_cannot_be_read_is_a_reason_and_no_exception()
     {
-        await using FakeDirectory directory = new();
+        await using FakeLdapServer directory = new();
         using TempFolder folder = new();
         Directory.CreateDirectory(folder["ca"]);
         Environment.SetEnvironmentVariable("LDAPCONF", folder.Write("ldap.conf", $"TLS_CACERT {folder["ca"]}\n"));
@@ -182,7 +182,7 @@ public sealed class LdapTests
         Ldap.CheckAsync(options, "erin", password, TimeSpan.FromSeconds(30), clock ?? TimeProvider.System);
 
     /// <summary>The first time limit is over at once, and the others never are.</summary>
-    private sealed class FirstIsLate : TimeProvider
+    private sealed class FirstTimerExpiredTime : TimeProvider
     {
         private bool _isSecond;
 

@@ -14,29 +14,29 @@ public sealed class LoginPenaltyTests
     public void Each_failure_costs_more_than_the_one_before_up_to_a_second()
     {
         LoginPenalty penalty = new(_time);
-        double[] delays = [.. Enumerable.Range(0, 9).Select(_ => penalty.Failed(s_guesser).TotalMilliseconds)];
+        double[] delays = [.. Enumerable.Range(0, 9).Select(_ => penalty.RecordFailure(s_guesser).TotalMilliseconds)];
 
         Assert.Equal([0, 20, 40, 80, 160, 320, 640, 1000, 1000], delays);
     }
 
     [Fact]
-    public void Another_address_pays_for_itself_alone()
+    public void Each_address_has_its_own_penalty()
     {
         LoginPenalty penalty = new(_time);
         for (var i = 0; i < 5; i++)
-            penalty.Failed(s_guesser);
+            penalty.RecordFailure(s_guesser);
 
-        Assert.Equal(TimeSpan.Zero, penalty.Failed(IPAddress.Parse("10.0.0.2")));
+        Assert.Equal(TimeSpan.Zero, penalty.RecordFailure(IPAddress.Parse("10.0.0.2")));
     }
 
     [Fact]
-    public void After_a_minute_of_peace_it_is_forgotten()
+    public void The_penalty_expires_after_a_minute_without_failures()
     {
         LoginPenalty penalty = new(_time);
         for (var i = 0; i < 5; i++)
-            penalty.Failed(s_guesser);
+            penalty.RecordFailure(s_guesser);
         _time.Advance(60);
 
-        Assert.Equal(TimeSpan.Zero, penalty.Failed(s_guesser));
+        Assert.Equal(TimeSpan.Zero, penalty.RecordFailure(s_guesser));
     }
 }

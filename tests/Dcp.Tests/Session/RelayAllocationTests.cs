@@ -18,8 +18,8 @@ namespace Dcp.Tests.Session;
 /// </summary>
 public sealed class RelayAllocationTests
 {
-    private const int Few = 3;
-    private const int Many = 16;
+    private const int FewClients = 3;
+    private const int ManyClients = 16;
     private const int Warmup = 500;
 
     /// <summary>
@@ -29,37 +29,42 @@ public sealed class RelayAllocationTests
     private const int Rounds = 50;
 
     /// <summary>Of all clients in a round.</summary>
-    private const int Counted = 1600;
+    private const int TransactionsPerRound = 1600;
 
     /// <summary>
     /// For all transactions of a round: the counting itself. The smallest object has 24 bytes, so one for each
     /// transaction would be more than four times as much.
     /// </summary>
-    private const int Allowed = 8 * 1024;
+    private const int MaxAllocatedBytes = 8 * 1024;
 
     /// <summary>
     /// Keys that keep the watch's timers out of a round, and all reads on the standby, on a slow machine too.
     /// </summary>
-    private const string Patient = "lag_inter=10s reads_wait=30s max_lag=60s";
+    private const string LongLagTimers = "lag_inter=10s reads_wait=30s max_lag=60s";
 
     [Theory]
     [InlineData(1, 1, Protocol.Simple)]
-    [InlineData(1, Few, Protocol.Simple)]
-    [InlineData(Few, Few, Protocol.Simple)]
-    [InlineData(Few, Many, Protocol.Simple)]
+    [InlineData(1, FewClients, Protocol.Simple)]
+    [InlineData(FewClients, FewClients, Protocol.Simple)]
+    [InlineData(FewClients, ManyClients, Protocol.Simple)]
     [InlineData(1, 1, Protocol.Extended)]
-    [InlineData(1, Few, Protocol.Extended)]
-    [InlineData(Few, Few, Protocol.Extended)]
-    [InlineData(Few, Many, Protocol.Extended)]
+    [InlineData(1, FewClients, Protocol.Extended)]
+    [InlineData(FewClients, FewClients, Protocol.Extended)]
+    [InlineData(FewClients, ManyClients, Protocol.Extended)]
     [InlineData(1, 1, Protocol.Prepared)]
-    [InlineData(1, Few, Protocol.Prepared)]
-    [InlineData(Few, Few, Protocol.Prepared)]
-    [InlineData(Few, Many, Protocol.Prepared)]
+    [InlineData(1, FewClients, Protocol.Prepared)]
+    [InlineData(FewClients, FewClients, Protocol.Prepared)]
+    [InlineData(FewClients, ManyClients, Protocol.Prepared)]
     public async Task A_transaction_in_steady_state_allocates_nothing(int poolSize, int clients, Protocol protocol)
     {
-        var (allocated, _) = await CostAsync(poolSize, clients, protocol, cost => cost.Allocated <= Allowed);
+        var (allocated, _) = await MeasureCostAsync(poolSize, clients, protocol, cost =>
+            cost.Allocated <= MaxAllocatedBytes
+        );
 
-        Assert.True(allocated <= Allowed, $"{allocated} bytes for {clients * TransactionsOf(clients)} transactions");
+        Assert.True(
+            allocated <= MaxAllocatedBytes,
+            $"{allocated} bytes for {clients * GetTransactions(clients)} transactions"
+        );
     }
 
     [Theory]
@@ -68,15 +73,18 @@ public sealed class RelayAllocationTests
     [InlineData(Protocol.Prepared)]
     public async Task A_statement_that_is_listed_already_allocates_nothing(Protocol protocol)
     {
-        var (allocated, _) = await CostAsync(
-            Few,
-            Few,
+        var (allocated, _) = await MeasureCostAsync(
+            FewClients,
+            FewClients,
             protocol,
-            cost => cost.Allocated <= Allowed,
+            cost => cost.Allocated <= MaxAllocatedBytes,
             "track_statements = 1\nlog_slow_statements = 60"
         );
 
-        Assert.True(allocated <= Allowed, $"{allocated} bytes for {Few * TransactionsOf(Few)} transactions");
+        Assert.True(
+            allocated <= MaxAllocatedBytes,
+            $"{allocated} bytes for {FewClients * GetTransactions(FewClients)} transactions"
+        );
     }
 
     [Theory]
@@ -86,39 +94,48 @@ public sealed class RelayAllocationTests
     public async Task A_read_on_a_standby_allocates_nothing(Protocol protocol)
     {
         using FixedDatabase standby = new(isStandby: true);
-        var (allocated, _) = await CostAsync(Few, Few, protocol, cost => cost.Allocated <= Allowed, standby: standby);
+        var (allocated, _) = await MeasureCostAsync(
+            FewClients,
+            FewClients,
+            protocol,
+            cost => cost.Allocated <= MaxAllocatedBytes,
+            standby: standby
+        );
 
-        Assert.InRange(standby.Requests, Warmup + Counted, int.MaxValue);
-        Assert.True(allocated <= Allowed, $"{allocated} bytes for {Few * TransactionsOf(Few)} transactions");
+        Assert.InRange(standby.Requests, Warmup + TransactionsPerRound, int.MaxValue);
+        Assert.True(
+            allocated <= MaxAllocatedBytes,
+            $"{allocated} bytes for {FewClients * GetTransactions(FewClients)} transactions"
+        );
     }
 
     /// <summary>
-    /// One sends the query and waits for the answer, one sends the answer and waits for the next query. What comes in
-    /// two pieces takes one more. Of several clients one call serves as many as have something to do, so that they take
-    /// no more than that each.
+    /// One sends the query and waits for the response, one sends the response and waits for the next query. What comes
+    /// in two pieces takes one more. Of several clients one call serves as many as have something to do, so that they
+    /// take no more than that each.
     /// </summary>
     [UringTheory]
     [InlineData(1, Protocol.Simple)]
-    [InlineData(Many, Protocol.Simple)]
+    [InlineData(ManyClients, Protocol.Simple)]
     [InlineData(1, Protocol.Extended)]
-    [InlineData(Many, Protocol.Extended)]
+    [InlineData(ManyClients, Protocol.Extended)]
     [InlineData(1, Protocol.Prepared)]
-    [InlineData(Many, Protocol.Prepared)]
+    [InlineData(ManyClients, Protocol.Prepared)]
     public async Task A_transaction_takes_two_system_calls_at_most(int clients, Protocol protocol)
     {
-        var transactions = clients * TransactionsOf(clients);
-        var most = (transactions * 2) + (transactions / 10);
+        var transactions = clients * GetTransactions(clients);
+        var max = (transactions * 2) + (transactions / 10);
 
-        var (_, calls) = await CostAsync(clients, clients, protocol, cost => cost.Calls <= most);
+        var (_, calls) = await MeasureCostAsync(clients, clients, protocol, cost => cost.Calls <= max);
 
-        Assert.InRange(calls, clients == 1 ? transactions : 1, most);
+        Assert.InRange(calls, clients == 1 ? transactions : 1, max);
     }
 
     /// <summary>
     /// Bytes allocated and system calls made on the reactor in steady state: the least of all rounds up to the first
     /// that is good enough.
     /// </summary>
-    private static async Task<(long Allocated, long Calls)> CostAsync(
+    private static async Task<(long Allocated, long Calls)> MeasureCostAsync(
         int poolSize,
         int count,
         Protocol protocol,
@@ -131,8 +148,8 @@ public sealed class RelayAllocationTests
         await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
         var hosts = standby is null
             ? $"host=127.0.0.1 port={database.Port}"
-            : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement {Patient}";
-        var config = Config(hosts, Ports.Free(), poolSize, settings);
+            : $"host=127.0.0.1,127.0.0.1 port={database.Port},{standby.Port} reads=statement {LongLagTimers}";
+        var config = CreateConfig(hosts, Ports.Reserve(), poolSize, settings);
         await using Pooler pooler = new(config, transport, NullLogger.Instance);
         await pooler.StartAsync();
         var address = (IPEndPoint)pooler.EndPoints.First();
@@ -149,7 +166,7 @@ public sealed class RelayAllocationTests
         for (var round = 0; round < Rounds && !isEnough((allocated, calls)); round++)
         {
             var start = await CountAsync(transport.Reactors[0]);
-            await RunAsync(clients, TransactionsOf(count));
+            await RunAsync(clients, GetTransactions(count));
             var end = await CountAsync(transport.Reactors[0]);
             (allocated, calls) = (
                 Math.Min(allocated, end.Allocated - start.Allocated),
@@ -163,7 +180,7 @@ public sealed class RelayAllocationTests
     }
 
     /// <summary>Of each client, so that all do the same together.</summary>
-    private static int TransactionsOf(int clients) => Counted / clients;
+    private static int GetTransactions(int clients) => TransactionsPerRound / clients;
 
     /// <summary>Protocols for a transaction, as in pgbench.</summary>
     public enum Protocol
@@ -192,11 +209,11 @@ public sealed class RelayAllocationTests
     private static Task<(long Allocated, long Calls)> CountAsync(Reactor reactor)
     {
         TaskCompletionSource<(long, long)> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        reactor.Post(() => done.SetResult((GC.GetAllocatedBytesForCurrentThread(), reactor.Enters)));
+        reactor.Post(() => done.SetResult((GC.GetAllocatedBytesForCurrentThread(), reactor.SyscallCount)));
         return done.Task;
     }
 
-    private static DcpConfig Config(string hosts, int port, int poolSize, string settings)
+    private static DcpConfig CreateConfig(string hosts, int port, int poolSize, string settings)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"""
@@ -229,7 +246,7 @@ public sealed class RelayAllocationTests
 
     private static readonly byte[] s_row = [.. Message('D', "\0\u0001\0\0\0\u00011"), .. s_complete];
 
-    private static readonly byte[] s_answer = [.. s_row, .. Message('Z', "I")];
+    private static readonly byte[] s_response = [.. s_row, .. Message('Z', "I")];
 
     private static readonly byte[] s_bind = Message('B', "\0mine\0\0\0\0\0\0\0");
 
@@ -237,24 +254,24 @@ public sealed class RelayAllocationTests
     {
         private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         private readonly byte[] _query;
-        private readonly byte[] _answer;
+        private readonly byte[] _response;
         private readonly byte[] _buffer = new byte[4096];
 
         internal FixedClient(IPEndPoint address, Protocol protocol)
         {
             byte[] bindAndExecute = [.. s_bind, .. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
-            (_query, _answer) = protocol switch
+            (_query, _response) = protocol switch
             {
-                Protocol.Simple => (Message('Q', "select 1\0"), s_answer),
+                Protocol.Simple => (Message('Q', "select 1\0"), s_response),
                 Protocol.Extended => (
                     [
                         .. Message('P', "\0select 1\0\0\0"),
                         .. Message('B', "\0\0\0\0\0\0\0\0"),
                         .. bindAndExecute[s_bind.Length..],
                     ],
-                    [.. Message('1', ""), .. Message('2', ""), .. s_answer]
+                    [.. Message('1', ""), .. Message('2', ""), .. s_response]
                 ),
-                _ => (bindAndExecute, [.. Message('2', ""), .. s_answer]),
+                _ => (bindAndExecute, [.. Message('2', ""), .. s_response]),
             };
             _socket.Connect(address);
             System.Buffers.ArrayBufferWriter<byte> startup = new();
@@ -268,7 +285,7 @@ public sealed class RelayAllocationTests
             do filled += Receive(filled);
             while (!_buffer.AsSpan(0, filled).EndsWith(Message('Z', "I")));
             if (protocol == Protocol.Prepared)
-                Exchange(
+                RoundTrip(
                     [.. Message('P', "mine\0select 1\0\0\0"), .. Message('S', "")],
                     [.. Message('1', ""), .. Message('Z', "I")]
                 );
@@ -277,15 +294,15 @@ public sealed class RelayAllocationTests
         internal void Run(int transactions)
         {
             for (var i = 0; i < transactions; i++)
-                Exchange(_query, _answer);
+                RoundTrip(_query, _response);
         }
 
-        private void Exchange(byte[] query, byte[] answer)
+        private void RoundTrip(byte[] query, byte[] response)
         {
             _socket.Send(query);
-            for (var filled = 0; filled < answer.Length; )
+            for (var filled = 0; filled < response.Length; )
                 filled += Receive(filled);
-            Assert.Equal(answer, _buffer.AsSpan(0, answer.Length).ToArray());
+            Assert.Equal(response, _buffer.AsSpan(0, response.Length).ToArray());
         }
 
         private int Receive(int filled)
@@ -337,14 +354,14 @@ public sealed class RelayAllocationTests
             }
         }
 
-        /// <summary>The answer to what came, which is whole messages.</summary>
-        private byte[] Answer(ReadOnlySpan<byte> messages)
+        /// <summary>The response to what came, which is whole messages.</summary>
+        private byte[] Respond(ReadOnlySpan<byte> messages)
         {
-            List<byte> answer = [];
+            List<byte> response = [];
             while (!messages.IsEmpty)
             {
                 var length = 1 + System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(messages[1..]);
-                answer.AddRange(
+                response.AddRange(
                     messages[0] switch
                     {
                         (byte)'P' => Message('1', ""),
@@ -360,7 +377,7 @@ public sealed class RelayAllocationTests
                         (byte)'S' => Message('Z', "I"),
                         (byte)'Q' when messages.IndexOf("_lsn()"u8) >= 0 => Position,
                         (byte)'Q' when messages.IndexOf("txid_snapshot_xmin"u8) >= 0 => Row("n", "1", "", "0", ""),
-                        (byte)'Q' => s_answer,
+                        (byte)'Q' => s_response,
                         _ => [],
                     }
                 );
@@ -368,7 +385,7 @@ public sealed class RelayAllocationTests
             }
 
             Interlocked.Increment(ref _requests);
-            return [.. answer];
+            return [.. response];
         }
 
         /// <summary>The host's place in the log, which nothing is written to.</summary>
@@ -384,7 +401,7 @@ public sealed class RelayAllocationTests
         {
             using (socket)
             {
-                // The longest question of the pooler's own comes in one piece, too.
+                // The longest internal query comes in one piece, too.
                 var buffer = new byte[64 * 1024];
                 try
                 {
@@ -401,7 +418,7 @@ public sealed class RelayAllocationTests
                         .. Message('Z', "I"),
                     ]);
                     for (int length; (length = socket.Receive(buffer)) > 0; )
-                        socket.Send(Answer(buffer.AsSpan(0, length)));
+                        socket.Send(Respond(buffer.AsSpan(0, length)));
                 }
                 catch (SocketException)
                 {

@@ -32,16 +32,16 @@ public sealed class ResetTextTests
     [InlineData("reset", false)]
     [InlineData("set", false)]
     [InlineData("", false)]
-    public void The_last_that_is_done_to_the_role_counts(string sql, bool resets)
+    public void The_last_role_change_counts(string sql, bool resets)
     {
-        StartupValues startup = new(ParameterValues.Empty.With("role", "clerk"), asks: true);
+        StartupDefaults startup = new(ParameterValues.Empty.With("role", "clerk"), canQueryServer: true);
 
-        startup.Runs(
-            TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare),
+        startup.OnStatement(
+            SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked),
             isAlone: true,
             Dialect.PostgreSql
         );
-        startup.Answered(RelayEvents.Reset);
+        startup.OnEvents(RelayEvents.Reset);
 
         Assert.Equal(resets, startup.MayHaveReset("role"));
     }
@@ -56,5 +56,8 @@ public sealed class ResetTextTests
     [InlineData("set local x = 1", false)]
     [InlineData("set transaction read only", false)]
     public void A_text_that_may_reset_a_setting_is_seen(string sql, bool may) =>
-        Assert.Equal(may, TextFacts.Of(Encoding.UTF8.GetBytes(sql), SqlRules.Standard, KnownNames.Bare).MayReset);
+        Assert.Equal(
+            may,
+            SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked).MayReset
+        );
 }

@@ -6,14 +6,14 @@ namespace Dcp.Tests.Session;
 public sealed class SystemRecordTests
 {
     [Fact]
-    public void A_record_gets_the_room_that_it_needs()
+    public void The_buffer_grows_to_fit_a_record()
     {
         const int TooLong = 34;
         const int Needed = 300_000;
         var isFound = false;
 
         Assert.True(
-            SystemRecord.Find(
+            SystemRecord.TryFind(
                 (record, _, length, out found) =>
                 {
                     found = length < Needed ? 0 : record;
@@ -28,10 +28,10 @@ public sealed class SystemRecordTests
     [Fact]
     public void The_systems_own_records_are_found()
     {
-        Assert.Equal("root", SystemUsers.NameOf(0));
-        Assert.Null(SystemUsers.NameOf(4_000_000_001));
+        Assert.Equal("root", SystemUsers.GetName(0));
+        Assert.Null(SystemUsers.GetName(4_000_000_001));
         Assert.Equal((0u, 0u), SystemAccount.Find("root"));
-        Assert.Equal(0u, SystemAccount.GroupId("root"));
-        Assert.Throws<IOException>(() => SystemAccount.GroupId("no such group"));
+        Assert.Equal(0u, SystemAccount.GetGroupId("root"));
+        Assert.Throws<IOException>(() => SystemAccount.GetGroupId("no such group"));
     }
 }

@@ -13,7 +13,7 @@ public sealed class AuditRateTests
         world.AdvanceSeconds(61);
         world.Database.Queries.Clear();
         foreach (var client in clients)
-            client.Ask("echo x");
+            client.Execute("echo x");
 
         Assert.Equal(
             audits,

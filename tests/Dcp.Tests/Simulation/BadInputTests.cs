@@ -7,26 +7,26 @@ namespace Dcp.Tests.Simulation;
 public sealed class BadInputTests
 {
     [Fact]
-    public async Task Another_protocol_is_the_end_without_a_word()
+    public async Task Another_protocol_is_closed_silently()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
         peer.Write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
 
         Assert.Empty(peer.ReadAll());
-        Assert.Equal(0, world.Pooler.Host.Clients);
+        Assert.Equal(0, world.Pooler.Host.ClientCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_handshake_of_TLS_where_clients_get_none_is_the_end_without_a_word()
+    public async Task A_TLS_handshake_is_closed_silently_when_TLS_is_off()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
         peer.Write("\u0016\u0003\u0001\u0002\0\u0001\0\u0001");
 
         Assert.Empty(peer.ReadAll());
-        Assert.Equal(0, world.Pooler.Host.Clients);
+        Assert.Equal(0, world.Pooler.Host.ClientCount);
         world.AssertClean();
     }
 
@@ -36,14 +36,14 @@ public sealed class BadInputTests
     [InlineData(10_001)]
     [InlineData(7)]
     [InlineData(0)]
-    public async Task A_startup_packet_of_an_impossible_length_is_the_end_at_once(int length)
+    public async Task A_startup_packet_of_an_impossible_length_closes_the_connection(int length)
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
         peer.Write([(byte)(length >> 24), (byte)(length >> 16), (byte)(length >> 8), (byte)length, 0, 3, 0, 0]);
 
         Assert.Empty(peer.ReadAll());
-        Assert.Equal(0, world.Pooler.Host.Clients);
+        Assert.Equal(0, world.Pooler.Host.ClientCount);
         world.AssertClean();
     }
 
@@ -51,13 +51,13 @@ public sealed class BadInputTests
     [InlineData(0x0002_0000, "0A000")]
     [InlineData(0x0004_0000, "0A000")]
     [InlineData(0x0001_0000, "0A000")]
-    public async Task Another_version_of_the_protocol_is_refused(int version, string sqlState)
+    public async Task Another_version_of_the_protocol_is_rejected(int version, string sqlState)
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        peer.Write(Written.Startup("alice", "app", version));
+        peer.Write(MessageBytes.Startup("alice", "app", version));
 
-        Assert.Equal(sqlState, ErrorOf(peer));
+        Assert.Equal(sqlState, GetError(peer));
         world.AssertClean();
     }
 
@@ -66,7 +66,7 @@ public sealed class BadInputTests
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        peer.Write(Written.Startup("alice", "app", 0x0003_0009));
+        peer.Write(MessageBytes.Startup("alice", "app", 0x0003_0009));
 
         Assert.Equal((byte)'v', peer.ReadAll()[0]);
         peer.Abort();
@@ -74,15 +74,15 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Tls_that_is_not_offered_is_refused_with_one_byte_and_the_login_goes_on()
+    public async Task Tls_that_is_not_offered_is_rejected_with_one_byte_and_the_login_continues()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        peer.Write(Written.Bytes(FrontendMessages.WriteSslRequest));
+        peer.Write(MessageBytes.From(FrontendMessages.WriteSslRequest));
         Assert.Equal("N"u8, peer.ReadAll());
-        peer.Write(Written.Bytes(FrontendMessages.WriteGssEncRequest));
+        peer.Write(MessageBytes.From(FrontendMessages.WriteGssEncRequest));
         Assert.Equal("N"u8, peer.ReadAll());
-        peer.Write(Written.Startup("alice", "app"));
+        peer.Write(MessageBytes.Startup("alice", "app"));
 
         Assert.Equal((byte)'R', peer.ReadAll()[0]);
         peer.Abort();
@@ -90,26 +90,26 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Tls_asked_for_twice_is_refused()
+    public async Task Tls_asked_for_twice_is_rejected()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        peer.Write(Written.Bytes(FrontendMessages.WriteSslRequest));
+        peer.Write(MessageBytes.From(FrontendMessages.WriteSslRequest));
         Assert.Equal("N"u8, peer.ReadAll());
-        peer.Write(Written.Bytes(FrontendMessages.WriteSslRequest));
+        peer.Write(MessageBytes.From(FrontendMessages.WriteSslRequest));
 
-        Assert.Equal("08P01", ErrorOf(peer));
+        Assert.Equal("08P01", GetError(peer));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Bytes_that_come_with_the_request_for_tls_are_refused()
+    public async Task Bytes_that_come_with_the_request_for_tls_are_rejected()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        peer.Write([.. Written.Bytes(FrontendMessages.WriteSslRequest), .. Written.Startup("alice", "app")]);
+        peer.Write([.. MessageBytes.From(FrontendMessages.WriteSslRequest), .. MessageBytes.Startup("alice", "app")]);
 
-        Assert.Equal("08P01", ErrorOf(peer));
+        Assert.Equal("08P01", GetError(peer));
         world.AssertClean();
     }
 
@@ -118,7 +118,7 @@ public sealed class BadInputTests
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
-        foreach (var b in Written.Startup("alice", "app"))
+        foreach (var b in MessageBytes.Startup("alice", "app"))
         {
             peer.Write([b]);
             world.Run();
@@ -136,7 +136,7 @@ public sealed class BadInputTests
         var peer = world.ConnectRaw();
         peer.Write([0, 0, 0, 9, 0, 3, 0, 0, 0]);
 
-        Assert.Equal("28000", ErrorOf(peer));
+        Assert.Equal("28000", GetError(peer));
         world.AssertClean();
     }
 
@@ -144,26 +144,26 @@ public sealed class BadInputTests
     [InlineData("scram-sha-256")]
     [InlineData("md5")]
     [InlineData("plain")]
-    public async Task A_second_startup_packet_in_place_of_a_password_is_refused_at_once(string method)
+    public async Task A_second_startup_packet_in_place_of_a_password_is_rejected_at_once(string method)
     {
         await using var world = World.Start($"auth_type = {method}");
         var peer = world.ConnectRaw();
-        peer.Write(Written.Startup("alice", "app"));
+        peer.Write(MessageBytes.Startup("alice", "app"));
         Assert.Equal((byte)'R', peer.ReadAll()[0]);
-        peer.Write(Written.Startup("alice", "app"));
+        peer.Write(MessageBytes.Startup("alice", "app"));
 
-        Assert.Equal("08P01", ErrorOf(peer));
+        Assert.Equal("08P01", GetError(peer));
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("replication", "perhaps", "22023")]
     [InlineData("options", "-x", "42601")]
-    public async Task Startup_parameters_that_are_not_supported_are_refused(string name, string value, string sqlState)
+    public async Task Startup_parameters_that_are_not_supported_are_rejected(string name, string value, string sqlState)
     {
         await using var world = World.Start();
 
-        Assert.Equal(sqlState, world.Join("alice", "app", (name, value)).Fatal?.SqlState);
+        Assert.Equal(sqlState, world.BeginLogin("alice", "app", (name, value)).Fatal?.SqlState);
         world.AssertClean();
     }
 
@@ -183,11 +183,11 @@ public sealed class BadInputTests
             .. new byte[1000],
         ]);
         world.Run();
-        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.Blocks.Rented), 0, 4);
-        one.Vanish();
+        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount), 0, 4);
+        one.Abort();
         world.Run();
 
-        Assert.Equal("well", other.Ask("echo well").Row);
+        Assert.Equal("well", other.Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -221,12 +221,12 @@ public sealed class BadInputTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        one.Ask("begin");
+        one.Execute("begin");
         one.SendBytes([(byte)'!', 0, 0, 0, 4]);
         world.Run();
 
         Assert.Equal("08P01", one.Fatal?.SqlState);
-        Assert.Equal("well", other.Ask("echo well").Row);
+        Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -241,12 +241,12 @@ public sealed class BadInputTests
         client.Send(output => FrontendMessages.WriteCopyFail(output, "stray"));
         client.Send(FrontendMessages.WriteFlush);
 
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Any_bytes_harm_nobody()
+    public async Task Random_bytes_affect_no_other_client()
     {
         await using var world = World.Start("max_client_conn = 10000");
         var bob = world.Login("bob");
@@ -256,11 +256,11 @@ public sealed class BadInputTests
                 (startsWell, bytes) =>
                 {
                     var peer = world.ConnectRaw();
-                    peer.Write(startsWell ? [.. Written.Startup("alice", "app"), .. bytes] : bytes);
+                    peer.Write(startsWell ? [.. MessageBytes.Startup("alice", "app"), .. bytes] : bytes);
                     world.Run();
                     peer.Abort();
                     world.Run();
-                    return world.Pooler.Host.Clients == 1 && bob.Ask("echo well").Row == "well";
+                    return world.Pooler.Host.ClientCount == 1 && bob.Execute("echo well").Row == "well";
                 },
                 iter: 500,
                 threads: 1
@@ -268,7 +268,7 @@ public sealed class BadInputTests
         world.AssertClean();
     }
 
-    private static string ErrorOf(MemoryPeer peer)
+    private static string GetError(MemoryPeer peer)
     {
         var bytes = peer.ReadAll();
         if (bytes is [(byte)'N', ..])

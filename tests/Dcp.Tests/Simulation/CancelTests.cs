@@ -12,16 +12,16 @@ public sealed class CancelTests
     {
         await using var world = World.Start(new WorldOptions { Reactors = reactors });
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 60000");
-        two.Query("sleep 60000");
+        one.SendQuery("sleep 60000");
+        two.SendQuery("sleep 60000");
         world.Run();
         var canceller = world.Cancel(one);
         world.Run();
 
-        Assert.Equal("57014", one.Take().SqlState);
-        Assert.Equal(0, two.Answers);
+        Assert.Equal("57014", one.ReadResponse().SqlState);
+        Assert.Equal(0, two.ResponseCount);
         Assert.True(canceller.IsClosed);
-        Assert.Equal("well", one.Ask("echo well").Row);
+        Assert.Equal("well", one.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -35,15 +35,15 @@ public sealed class CancelTests
         var client = world.Login();
         var session = host.CancelKeys.Find(client.ProcessId)!;
         var turns = 0;
-        client.Query("echo x");
+        client.SendQuery("echo x");
         session.Reactor.Post(Count);
         world.Run();
-        client.Take();
+        client.ReadResponse();
 
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         session.Reactor.Post(Cancel);
         world.Run();
-        Assert.Equal("57014", client.Take().SqlState);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
         world.AssertClean();
 
         // Turns of the loop until the session has read a query.
@@ -71,7 +71,7 @@ public sealed class CancelTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 60000");
+        one.SendQuery("sleep 60000");
         world.Run();
         two.Send(output =>
         {
@@ -79,12 +79,12 @@ public sealed class CancelTests
             FrontendMessages.WriteQuery(output, "echo x");
         });
         world.Run();
-        Assert.Null(two.Take().SqlState);
-        Assert.Equal(0, two.Answers);
+        Assert.Null(two.ReadResponse().SqlState);
+        Assert.Equal(0, two.ResponseCount);
 
         world.Cancel(two);
         world.Run();
-        Assert.Equal("57014", two.Take().SqlState);
+        Assert.Equal("57014", two.ReadResponse().SqlState);
         world.AssertClean();
     }
 
@@ -101,12 +101,12 @@ public sealed class CancelTests
         world.Database.KeyLength = length;
         var client = world.Login();
         Assert.Equal(4, client.CancelKey.Length);
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
         world.Cancel(client);
         world.Run();
 
-        Assert.Equal("57014", client.Take().SqlState);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
         world.AssertClean();
     }
 
@@ -115,14 +115,14 @@ public sealed class CancelTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
         var canceller = world.Connect();
         canceller.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, [1, 2, 3, 4]));
         world.Run();
 
         Assert.True(canceller.IsClosed);
-        Assert.Equal(0, client.Answers);
+        Assert.Equal(0, client.ResponseCount);
         Assert.Equal(0, world.Database.Cancels);
         world.AssertClean();
     }
@@ -132,23 +132,23 @@ public sealed class CancelTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Ask("begin");
+        client.Execute("begin");
         var canceller = world.Cancel(client);
         world.Run();
 
         Assert.True(canceller.IsClosed);
         Assert.Equal(0, world.Database.Cancels);
-        Assert.Equal("COMMIT", client.Ask("commit").Tag);
+        Assert.Equal("COMMIT", client.Execute("commit").Tag);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_cancel_connection_is_held_until_the_database_has_taken_note()
+    public async Task The_cancel_connection_stays_open_until_the_database_confirms()
     {
         await using var world = World.Start();
         world.Database.CancelDelay = TimeSpan.FromSeconds(1);
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
         var canceller = world.Cancel(client);
         world.AdvanceSeconds(0.9);
@@ -156,7 +156,7 @@ public sealed class CancelTests
         world.AdvanceSeconds(0.2);
 
         Assert.True(canceller.IsClosed);
-        Assert.Equal("57014", client.Take().SqlState);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
         world.AssertClean();
     }
 
@@ -170,20 +170,20 @@ public sealed class CancelTests
         );
         world.Database.CancelDelay = TimeSpan.FromSeconds(2);
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 1000");
+        one.SendQuery("sleep 1000");
         world.Run();
         world.Cancel(one);
-        two.Query("sleep 5000");
+        two.SendQuery("sleep 5000");
         world.AdvanceSeconds(1.5);
 
-        // The first query has its answer, but no other client may use the server until the database has closed the
+        // The first query has its response, but no other client may use the server until the database has closed the
         // cancel connection.
-        Assert.Equal("slept", one.Take().Row);
+        Assert.Equal("slept", one.ReadResponse().Row);
         Assert.Equal(1, world.Pool().BeingCanceled);
-        Assert.Single(world.Database.ExecutedOf("sleep"));
+        Assert.Single(world.Database.GetExecuted("sleep"));
         world.AdvanceSeconds(10);
 
-        Assert.Equal("slept", two.Take().Row);
+        Assert.Equal("slept", two.ReadResponse().Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -194,15 +194,15 @@ public sealed class CancelTests
         await using var world = World.Start("default_pool_size = 1\ncancel_wait_timeout = 3");
         world.Database.CancelDelay = TimeSpan.FromSeconds(5);
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 1000");
+        one.SendQuery("sleep 1000");
         world.Run();
         var canceller = world.Cancel(one);
-        two.Query("sleep 30000");
+        two.SendQuery("sleep 30000");
         world.AdvanceSeconds(4);
         Assert.True(canceller.IsClosed);
         world.AdvanceSeconds(40);
 
-        Assert.Equal("slept", two.Take().Row);
+        Assert.Equal("slept", two.ReadResponse().Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -213,30 +213,30 @@ public sealed class CancelTests
         await using var world = World.Start("cancel_wait_timeout = 0");
         world.Database.CancelDelay = TimeSpan.FromSeconds(60);
         var client = world.Login();
-        client.Query("sleep 120000");
+        client.SendQuery("sleep 120000");
         world.Run();
         world.Cancel(client);
         world.AdvanceSeconds(61);
 
-        Assert.Equal("57014", client.Take().SqlState);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
+        Assert.Equal("well", client.Execute("echo well").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_cancel_that_cannot_reach_the_database_harms_nobody()
+    public async Task A_cancel_that_cannot_reach_the_database_is_harmless()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
-        client.Query("sleep 1000");
+        client.SendQuery("sleep 1000");
         world.Run();
         world.Database.StopListening();
         var canceller = world.Cancel(client);
         world.AdvanceSeconds(2);
 
         Assert.True(canceller.IsClosed);
-        Assert.Equal("slept", client.Take().Row);
+        Assert.Equal("slept", client.ReadResponse().Row);
         Assert.Equal(1, world.Pool().Idle);
         world.AssertClean();
     }
@@ -247,7 +247,7 @@ public sealed class CancelTests
         await using var world = World.Start();
         world.Database.CancelDelay = TimeSpan.FromSeconds(1);
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
         for (var i = 0; i < 50; i++)
             world.Cancel(client);
@@ -255,37 +255,37 @@ public sealed class CancelTests
 
         Assert.InRange(world.Database.Cancels, 1, 2);
         world.AdvanceSeconds(3);
-        Assert.Equal("57014", client.Take().SqlState);
-        Assert.Equal(1, world.Pooler.Host.Clients);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
+        Assert.Equal(1, world.Pooler.Host.ClientCount);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_client_that_waits_has_its_query_cancelled_and_goes_on(int reactors)
+    public async Task A_client_that_waits_has_its_query_cancelled_and_continues(int reactors)
     {
         await using var world = World.Start(
             new WorldOptions { Reactors = reactors, Settings = "default_pool_size = 1" }
         );
         var (busy, waiting, next) = (world.Login(), world.Login(), world.Login());
-        busy.Query("sleep 1000");
+        busy.SendQuery("sleep 1000");
         world.Run();
-        waiting.Query("echo never");
-        waiting.Query("echo afterwards");
-        next.Query("echo next");
+        waiting.SendQuery("echo never");
+        waiting.SendQuery("echo afterwards");
+        next.SendQuery("echo next");
         world.Run();
         var canceller = world.Cancel(waiting);
         world.Run();
 
         Assert.True(canceller.IsClosed);
-        Assert.Equal("57014", waiting.Take().SqlState);
+        Assert.Equal("57014", waiting.ReadResponse().SqlState);
         Assert.Equal(0, world.Database.Cancels);
         world.AdvanceSeconds(2);
-        Assert.Equal("slept", busy.Take().Row);
-        Assert.Equal("next", next.Take().Row);
-        Assert.Equal("afterwards", waiting.Take().Row);
-        Assert.DoesNotContain("echo never", world.Database.ExecutedOf("echo"));
+        Assert.Equal("slept", busy.ReadResponse().Row);
+        Assert.Equal("next", next.ReadResponse().Row);
+        Assert.Equal("afterwards", waiting.ReadResponse().Row);
+        Assert.DoesNotContain("echo never", world.Database.GetExecuted("echo"));
         world.AssertClean();
     }
 
@@ -294,7 +294,7 @@ public sealed class CancelTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (busy, waiting) = (world.Login(), world.Login());
-        busy.Query("sleep 1000");
+        busy.SendQuery("sleep 1000");
         world.Run();
         waiting.Transcript = [];
         waiting.Send(output =>
@@ -319,20 +319,20 @@ public sealed class CancelTests
         });
         world.AdvanceSeconds(2);
 
-        Assert.Equal("57014", waiting.Take().SqlState);
-        Assert.Equal("later", waiting.Take().Row);
-        Assert.DoesNotContain("echo never", world.Database.ExecutedOf("echo"));
+        Assert.Equal("57014", waiting.ReadResponse().SqlState);
+        Assert.Equal("later", waiting.ReadResponse().Row);
+        Assert.DoesNotContain("echo never", world.Database.GetExecuted("echo"));
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(3)]
     [InlineData(9)]
-    public async Task Of_a_long_query_that_is_cancelled_while_it_waits_the_rest_is_dropped(int first)
+    public async Task The_remainder_of_a_long_query_cancelled_in_the_queue_is_dropped(int first)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (busy, waiting) = (world.Login(), world.Login());
-        busy.Query("sleep 1000");
+        busy.SendQuery("sleep 1000");
         world.Run();
         System.Buffers.ArrayBufferWriter<byte> query = new();
         FrontendMessages.WriteQuery(query, "echo " + new string('x', 100_000));
@@ -346,25 +346,25 @@ public sealed class CancelTests
         waiting.SendBytes(query.WrittenSpan[60_000..]);
         world.AdvanceSeconds(2);
 
-        Assert.Equal("57014", waiting.Take().SqlState);
-        Assert.Equal("last", waiting.Take().Row);
+        Assert.Equal("57014", waiting.ReadResponse().SqlState);
+        Assert.Equal("last", waiting.ReadResponse().Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_that_is_gone_can_no_longer_be_cancelled()
+    public async Task A_disconnected_client_cannot_be_cancelled()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Ask("echo one");
-        one.Leave();
-        two.Query("sleep 1000");
+        one.Execute("echo one");
+        one.Terminate();
+        two.SendQuery("sleep 1000");
         world.Run();
         var canceller = world.Connect();
         canceller.Send(output => FrontendMessages.WriteCancelRequest(output, one.ProcessId, one.CancelKey.Span));
         world.AdvanceSeconds(2);
 
-        Assert.Equal("slept", two.Take().Row);
+        Assert.Equal("slept", two.ReadResponse().Row);
         Assert.Equal(0, world.Database.Cancels);
         world.AssertClean();
     }
@@ -376,14 +376,14 @@ public sealed class CancelTests
         var client = world.Login();
         var half = world.Connect();
         half.SendBytes([0, 0, 0, 16, 4, 210, 22, 46, 0, 0]);
-        var strange = world.Connect();
-        strange.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, new byte[200]));
+        var wrongKey = world.Connect();
+        wrongKey.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, new byte[200]));
         world.Run();
-        half.Vanish();
+        half.Abort();
         world.Run();
 
-        Assert.True(strange.IsClosed);
-        Assert.Equal(1, world.Pooler.Host.Clients);
+        Assert.True(wrongKey.IsClosed);
+        Assert.Equal(1, world.Pooler.Host.ClientCount);
         world.AssertClean();
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Tests.Simulation;
 public sealed class ClientLimitTests
 {
     [Fact]
-    public async Task Max_db_client_connections_refuses_further_clients_until_one_has_left()
+    public async Task Max_db_client_connections_rejects_further_clients_until_one_has_left()
     {
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 max_db_client_connections=2\nother = host=10.0.0.1" }
@@ -14,15 +14,15 @@ public sealed class ClientLimitTests
         var first = world.Login();
         world.Login("bob");
 
-        var refused = world.Join("carol");
+        var rejected = world.BeginLogin("carol");
         Assert.Equal(
             ("53300", "client connections exceeded (max_db_client_connections)"),
-            (refused.Fatal?.SqlState, refused.Fatal?.Message)
+            (rejected.Fatal?.SqlState, rejected.Fatal?.Message)
         );
         world.Login("carol", "other");
-        first.Leave();
+        first.Terminate();
         world.Run();
-        Assert.Equal("well", world.Login("carol").Ask("echo well").Row);
+        Assert.Equal("well", world.Login("carol").Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -39,12 +39,12 @@ public sealed class ClientLimitTests
         world.Login();
         Assert.Contains(
             "max_user_client_connections",
-            world.Join("alice", "other").Fatal!.Message,
+            world.BeginLogin("alice", "other").Fatal!.Message,
             StringComparison.Ordinal
         );
         world.Login("bob");
         world.Login("bob", "other");
-        Assert.Equal("53300", world.Join("bob").Fatal?.SqlState);
+        Assert.Equal("53300", world.BeginLogin("bob").Fatal?.SqlState);
         world.AssertClean();
     }
 
@@ -52,10 +52,10 @@ public sealed class ClientLimitTests
     public async Task Clients_with_a_failed_login_are_not_counted()
     {
         await using var world = World.Start("max_user_client_connections = 1\nauth_type = md5");
-        world.Database.Refusal = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such thing");
-        Assert.Equal("3D000", world.Join().Fatal?.SqlState);
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such thing");
+        Assert.Equal("3D000", world.BeginLogin().Fatal?.SqlState);
 
-        Assert.Equal(0, world.Pooler.Host.Catalog.CountClientsOf("alice"));
+        Assert.Equal(0, world.Pooler.Host.Registry.CountClients("alice"));
         world.AssertClean();
     }
 
@@ -69,21 +69,21 @@ public sealed class ClientLimitTests
 
         Assert.Equal(
             "unsupported startup parameter: work_mem",
-            world.Join("alice", "app", ("work_mem", "1MB")).Fatal?.Message
+            world.BeginLogin("alice", "app", ("work_mem", "1MB")).Fatal?.Message
         );
         Assert.Equal(
             "unsupported startup parameter in options: work_mem",
-            world.Join("alice", "app", ("options", "-c work_mem=1MB")).Fatal?.Message
+            world.BeginLogin("alice", "app", ("options", "-c work_mem=1MB")).Fatal?.Message
         );
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Options_among_the_ignored_ones_lets_unknown_options_pass_unheard()
+    public async Task Ignoring_options_drops_unknown_options()
     {
         await using var world = World.Start("ignore_startup_parameters = options");
 
-        Assert.Equal("well", world.Login("alice", "app", ("options", "-c work_mem=1MB")).Ask("echo well").Row);
+        Assert.Equal("well", world.Login("alice", "app", ("options", "-c work_mem=1MB")).Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -94,14 +94,14 @@ public sealed class ClientLimitTests
         var (busy, waiting) = (world.Login(), world.Login());
         for (var i = 0; i < 2; i++)
         {
-            busy.Query("sleep 6000");
+            busy.SendQuery("sleep 6000");
             world.Run();
-            waiting.Query("echo at last");
+            waiting.SendQuery("echo at last");
             world.AdvanceSeconds(7);
-            Assert.Equal("slept", busy.Take().Row);
-            var answer = waiting.Take();
-            Assert.Equal("at last", answer.Row);
-            Assert.Single(answer.Notices);
+            Assert.Equal("slept", busy.ReadResponse().Row);
+            var response = waiting.ReadResponse();
+            Assert.Equal("at last", response.Row);
+            Assert.Single(response.Notices);
         }
 
         world.AssertClean();
@@ -112,11 +112,11 @@ public sealed class ClientLimitTests
     {
         await using var world = World.Start("transaction_timeout = 5\npool_mode = session");
         var client = world.Login();
-        client.Ask("echo warm");
+        client.Execute("echo warm");
         world.AdvanceSeconds(60);
-        client.Ask("begin");
+        client.Execute("begin");
         world.AdvanceSeconds(4);
-        Assert.Equal("busy", client.Ask("echo busy").Row);
+        Assert.Equal("busy", client.Execute("echo busy").Row);
         world.AdvanceSeconds(1.5);
 
         Assert.Equal(("25P04", "transaction timeout"), (client.Fatal?.SqlState, client.Fatal?.Message));
@@ -135,10 +135,10 @@ public sealed class ClientLimitTests
         );
         SimClient[] clients = [world.Login("bob"), world.Login("bob")];
         foreach (var client in clients)
-            client.Ask("echo warm");
+            client.Execute("echo warm");
         world.AdvanceSeconds(60);
-        clients[0].Query(sql);
-        clients[1].Extended(sql.Split(';').First(part => part.Contains("sleep", StringComparison.Ordinal)).Trim());
+        clients[0].SendQuery(sql);
+        clients[1].SendExtended(sql.Split(';').First(part => part.Contains("sleep", StringComparison.Ordinal)).Trim());
         world.AdvanceSeconds(4.5);
         Assert.All(clients, client => Assert.False(client.IsClosed));
         world.AdvanceSeconds(1);
@@ -152,15 +152,15 @@ public sealed class ClientLimitTests
     public async Task Transaction_timeout_frees_the_server_of_a_client_that_does_not_read()
     {
         await using var world = World.Start("transaction_timeout = 5\ndefault_pool_size = 1");
-        var (deaf, other) = (world.Login(), world.Login());
-        deaf.Pause();
-        deaf.Query("rows 1 8000000");
+        var (nonReader, other) = (world.Login(), world.Login());
+        nonReader.Pause();
+        nonReader.SendQuery("rows 1 8000000");
         world.AdvanceSeconds(1);
-        other.Query("echo mine");
+        other.SendQuery("echo mine");
         world.AdvanceSeconds(5);
 
-        Assert.Equal("mine", other.Take().Row);
-        deaf.Vanish();
+        Assert.Equal("mine", other.ReadResponse().Row);
+        nonReader.Abort();
         world.AssertClean();
     }
 
@@ -169,13 +169,13 @@ public sealed class ClientLimitTests
     {
         await using var world = World.Start("pool_mode = session\nserver_fast_close = 1");
         var (idle, busy) = (world.Login(), world.Login());
-        idle.Ask("echo warm");
-        busy.Ask("begin");
+        idle.Execute("echo warm");
+        busy.Execute("begin");
         world.Pools.All.Single().CloseAll("database configuration changed");
         world.AdvanceSeconds(1);
 
         Assert.Equal("database configuration changed", idle.Fatal?.Message);
-        Assert.Equal("COMMIT", busy.Ask("commit").Tag);
+        Assert.Equal("COMMIT", busy.Execute("commit").Tag);
         world.AdvanceSeconds(1);
         Assert.Equal("57P01", busy.Fatal?.SqlState);
         world.AssertClean();
@@ -188,20 +188,20 @@ public sealed class ClientLimitTests
             "server_check_delay = 10\nserver_check_query = fail 57000\ndefault_pool_size = 1"
         );
         var client = world.Login();
-        client.Ask("echo warm");
+        client.Execute("echo warm");
         world.AdvanceSeconds(5);
-        Assert.Equal("young", client.Ask("echo young").Row);
+        Assert.Equal("young", client.Execute("echo young").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AdvanceSeconds(11);
         Assert.Equal(1, world.Pool().Used);
 
-        Assert.Equal("anew", client.Ask("echo anew").Row);
+        Assert.Equal("anew", client.Execute("echo anew").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Pools_and_fallback_databases_that_nobody_uses_are_given_up()
+    public async Task Unused_pools_and_fallback_databases_are_removed()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -211,15 +211,15 @@ public sealed class ClientLimitTests
             }
         );
         var client = world.Login();
-        client.Ask("echo warm");
-        client.Leave();
+        client.Execute("echo warm");
+        client.Terminate();
         world.AdvanceSeconds(15);
         Assert.Empty(world.Pools.All);
-        Assert.Single(world.Pooler.Host.Catalog.Databases);
+        Assert.Single(world.Pooler.Host.Registry.Databases);
         world.AdvanceSeconds(65);
-        Assert.Empty(world.Pooler.Host.Catalog.Databases);
+        Assert.Empty(world.Pooler.Host.Registry.Databases);
 
-        Assert.Equal("well", world.Login().Ask("echo well").Row);
+        Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -227,35 +227,38 @@ public sealed class ClientLimitTests
     public async Task A_replication_client_has_a_server_of_its_own_that_counts_in_the_pool_and_ends_with_it()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var usual = world.Login();
-        usual.Ask("echo warm");
+        var regularClient = world.Login();
+        regularClient.Execute("echo warm");
         var first = world.Login("alice", "app", ("replication", "database"));
-        Assert.Equal("streaming", first.Ask("echo streaming").Row);
-        Assert.Equal(1, world.Database.Peak);
-        var second = world.Join("alice", "app", ("replication", "database"));
+        Assert.Equal("streaming", first.Execute("echo streaming").Row);
+        Assert.Equal(1, world.Database.PeakSessions);
+        var second = world.BeginLogin("alice", "app", ("replication", "database"));
         world.AdvanceSeconds(1);
         Assert.False(second.IsReady);
 
-        first.Leave();
+        first.Terminate();
         world.Run();
         Assert.True(second.IsReady);
-        second.Leave();
+        second.Terminate();
         world.Run();
-        Assert.Equal("well", usual.Ask("echo well").Row);
-        Assert.Equal(1, world.Database.Peak);
+        Assert.Equal("well", regularClient.Execute("echo well").Row);
+        Assert.Equal(1, world.Database.PeakSessions);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_login_of_a_replication_client_that_the_database_refuses_is_a_failed_login()
+    public async Task The_login_of_a_replication_client_that_the_database_rejects_is_a_failed_login()
     {
         await using var world = World.Start();
-        world.Database.Refusal = ErrorFields.Fatal("42501", "must be superuser or replication role to start walsender");
+        world.Database.Rejection = ErrorFields.Fatal(
+            "42501",
+            "must be superuser or replication role to start walsender"
+        );
 
-        var refusal = world.Join("alice", "app", ("replication", "yes")).Fatal;
+        var rejection = world.BeginLogin("alice", "app", ("replication", "yes")).Fatal;
         Assert.Equal(
             ("login failed", "must be superuser or replication role to start walsender"),
-            (refusal?.Message, refusal?.Detail)
+            (rejection?.Message, rejection?.Detail)
         );
         Assert.Contains(world.Log.Lines, line =>
             line.Contains("server login failed: FATAL must be", StringComparison.Ordinal)

@@ -14,7 +14,7 @@ public sealed class ClientLoginTests
     {
         await using var world = World.Start($"auth_type = {method}");
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -42,7 +42,7 @@ public sealed class ClientLoginTests
     {
         await using var world = World.Start($"auth_type = {method}");
         var client = world.Connect();
-        client.SendBytes(Written.Startup("alice", "app"));
+        client.SendBytes(MessageBytes.Startup("alice", "app"));
         client.Send(output => FrontendMessages.WritePassword(output, ""));
         world.Run();
 
@@ -58,7 +58,7 @@ public sealed class ClientLoginTests
     public async Task An_unknown_user_fails_like_a_wrong_password(string method, string sqlState)
     {
         await using var world = World.Start($"auth_type = {method}");
-        var client = world.Join("nobody");
+        var client = world.BeginLogin("nobody");
 
         Assert.Equal(sqlState, client.Fatal?.SqlState);
         Assert.Equal(0, world.Database.LoginCount);
@@ -66,15 +66,15 @@ public sealed class ClientLoginTests
     }
 
     [Fact]
-    public async Task An_unknown_database_is_3D000_for_who_has_proved_himself_and_28P01_for_who_has_not()
+    public async Task An_unknown_database_is_3D000_after_authentication_and_28P01_otherwise()
     {
         await using var world = World.Start("auth_type = md5");
-        Assert.Equal("3D000", world.Join("alice", "nowhere").Fatal?.SqlState);
-        var stranger = world.Connect();
-        stranger.LogIn("alice", "nowhere", "wrong");
+        Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").Fatal?.SqlState);
+        var unknownClient = world.Connect();
+        unknownClient.LogIn("alice", "nowhere", "wrong");
         world.Run();
 
-        Assert.Equal("28P01", stranger.Fatal?.SqlState);
+        Assert.Equal("28P01", unknownClient.Fatal?.SqlState);
         world.AssertClean();
     }
 
@@ -82,14 +82,14 @@ public sealed class ClientLoginTests
     public async Task Any_database_may_be_asked_for_when_there_is_a_fallback()
     {
         await using var world = World.Start(new WorldOptions { Databases = "* = host=10.0.0.1" });
-        world.Login("alice", "whatever").Ask("echo in");
+        world.Login("alice", "whatever").Execute("echo in");
 
         Assert.Equal("whatever", Assert.Single(world.Database.Backends).DatabaseName);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task With_auth_type_any_everybody_shares_the_pool_of_the_forced_user()
+    public async Task With_auth_type_any_all_clients_share_the_pool_of_the_forced_user()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -98,11 +98,11 @@ public sealed class ClientLoginTests
                 Databases = "app = host=10.0.0.1 user=bob\nother = host=10.0.0.1",
             }
         );
-        world.Login("stranger").Ask("echo one");
-        world.Login("another").Ask("echo two");
+        world.Login("stranger").Execute("echo one");
+        world.Login("another").Execute("echo two");
 
         Assert.Equal("bob", Assert.Single(world.Database.Backends).UserName);
-        Assert.Equal("28000", world.Join("stranger", "other").Fatal?.SqlState);
+        Assert.Equal("28000", world.BeginLogin("stranger", "other").Fatal?.SqlState);
         world.AssertClean();
     }
 
@@ -111,21 +111,21 @@ public sealed class ClientLoginTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Ask("echo warm");
-        world.Pooler.Host.Catalog.Find("app")!.IsDisabled = true;
+        client.Execute("echo warm");
+        world.Pooler.Host.Registry.Find("app")!.IsDisabled = true;
 
-        Assert.Equal("55000", world.Join().Fatal?.SqlState);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("55000", world.BeginLogin().Fatal?.SqlState);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Anything_but_a_password_is_refused_in_its_place()
+    public async Task Anything_but_a_password_is_rejected_in_its_place()
     {
         await using var world = World.Start("auth_type = md5");
         var client = world.Connect();
-        client.SendBytes(Written.Startup("alice", "app"));
-        client.Query("echo no");
+        client.SendBytes(MessageBytes.Startup("alice", "app"));
+        client.SendQuery("echo no");
         world.Run();
 
         Assert.Equal("08P01", client.Fatal?.SqlState);
@@ -134,11 +134,11 @@ public sealed class ClientLoginTests
     }
 
     [Fact]
-    public async Task A_huge_password_is_refused_before_memory_is_taken()
+    public async Task A_huge_password_is_rejected_before_memory_is_taken()
     {
         await using var world = World.Start("auth_type = md5");
         var client = world.Connect();
-        client.SendBytes(Written.Startup("alice", "app"));
+        client.SendBytes(MessageBytes.Startup("alice", "app"));
         client.SendBytes([(byte)'p', 0x7f, 0xff, 0xff, 0xff, 1, 2, 3]);
         world.Run();
 
@@ -151,10 +151,10 @@ public sealed class ClientLoginTests
     {
         await using var world = World.Start("auth_type = scram-sha-256\nmax_client_conn = 1000");
         for (var i = 0; i < 20; i++)
-            world.Login().Leave();
+            world.Login().Terminate();
         world.Run();
 
-        Assert.Equal(1, world.Pooler.Host.Logins.Cache.Derivations);
+        Assert.Equal(1, world.Pooler.Host.LoginOptions.Cache.Derivations);
         world.AssertClean();
     }
 }

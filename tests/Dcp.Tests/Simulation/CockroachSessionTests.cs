@@ -16,19 +16,19 @@ public sealed class CockroachSessionTests
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();
-        one.Ask("set app.tenant to 'blue'");
-        one.Ask("set search_path to mine");
-        one.Ask("set TimeZone to 'Asia/Tokyo'");
-        one.Ask("prepare p as echo x");
-        Assert.Equal("blue", one.Ask("show app.tenant").Row);
-        one.Leave();
+        one.Execute("set app.tenant to 'blue'");
+        one.Execute("set search_path to mine");
+        one.Execute("set TimeZone to 'Asia/Tokyo'");
+        one.Execute("prepare p as echo x");
+        Assert.Equal("blue", one.Execute("show app.tenant").Row);
+        one.Terminate();
         world.Run();
 
         var two = world.Login();
-        Assert.Equal(SqlState.UndefinedObject, two.Ask("show app.tenant").SqlState);
-        Assert.Equal("\"$user\", public", two.Ask("show search_path").Row);
-        Assert.Equal("UTC", two.Ask("show TimeZone").Row);
-        Assert.Equal(SqlState.InvalidStatementName, two.Ask("execute p").SqlState);
+        Assert.Equal(SqlState.UndefinedObject, two.Execute("show app.tenant").SqlState);
+        Assert.Equal("\"$user\", public", two.Execute("show search_path").Row);
+        Assert.Equal("UTC", two.Execute("show TimeZone").Row);
+        Assert.Equal(SqlState.InvalidStatementName, two.Execute("execute p").SqlState);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -37,14 +37,14 @@ public sealed class CockroachSessionTests
     [Theory]
     [InlineData("pool_mode = session")]
     [InlineData("pool_mode = session\nserver_reset_query = DISCARD ALL")]
-    public async Task A_session_is_cleaned_by_statements_that_are_sent_one_by_one_and_is_as_new(string settings)
+    public async Task A_session_is_reset_by_statements_that_are_sent_one_by_one_and_is_as_new(string settings)
     {
         await using var world = Start(settings);
         var client = world.Login();
-        client.Ask("echo last");
-        client.Leave();
+        client.Execute("echo last");
+        client.Terminate();
         world.Run();
-        world.Login().Ask("echo next");
+        world.Login().Execute("echo next");
 
         Assert.Equal(
             [
@@ -66,15 +66,15 @@ public sealed class CockroachSessionTests
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();
-        Assert.Equal(SqlState.FeatureNotSupported, one.Ask("create temp table t").SqlState);
-        one.Ask("set experimental_enable_temp_tables to on");
-        Assert.Null(one.Ask("create temp table t").Error);
-        one.Ask("set experimental_enable_temp_tables to off");
-        one.Leave();
+        Assert.Equal(SqlState.FeatureNotSupported, one.Execute("create temp table t").SqlState);
+        one.Execute("set experimental_enable_temp_tables to on");
+        Assert.Null(one.Execute("create temp table t").Error);
+        one.Execute("set experimental_enable_temp_tables to off");
+        one.Terminate();
         world.Run();
 
         Assert.Empty(world.Database.Backends);
-        world.Login().Ask("echo x");
+        world.Login().Execute("echo x");
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -87,8 +87,8 @@ public sealed class CockroachSessionTests
         for (var i = 0; i < 3; i++)
         {
             var client = world.Login();
-            client.Ask("echo x");
-            client.Leave();
+            client.Execute("echo x");
+            client.Terminate();
             world.Run();
         }
 
@@ -98,19 +98,19 @@ public sealed class CockroachSessionTests
 
     /// <summary>RESET ALL fails in a transaction that reads history.</summary>
     [Fact]
-    public async Task A_session_that_reads_history_is_cleaned_too()
+    public async Task A_session_that_reads_history_is_reset_too()
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();
-        one.Ask($"set {FollowerReads} to on");
-        one.Ask("set app.tenant to 'blue'");
-        Assert.Equal(SqlState.SyntaxError, one.Ask("reset all").SqlState);
-        one.Leave();
+        one.Execute($"set {FollowerReads} to on");
+        one.Execute("set app.tenant to 'blue'");
+        Assert.Equal(SqlState.SyntaxError, one.Execute("reset all").SqlState);
+        one.Terminate();
         world.Run();
 
         var two = world.Login();
-        Assert.Equal("off", two.Ask($"show {FollowerReads}").Row);
-        Assert.Equal(SqlState.UndefinedObject, two.Ask("show app.tenant").SqlState);
+        Assert.Equal("off", two.Execute($"show {FollowerReads}").Row);
+        Assert.Equal(SqlState.UndefinedObject, two.Execute("show app.tenant").SqlState);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -118,17 +118,17 @@ public sealed class CockroachSessionTests
     [Theory]
     [InlineData(FollowerReads)]
     [InlineData("default_transaction_read_only")]
-    public async Task A_client_that_only_reads_does_not_throw_out_others_that_share_its_server(string setting)
+    public async Task A_read_only_client_does_not_disconnect_others_that_share_its_server(string setting)
     {
         await using var world = Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Ask($"set {setting} to on");
-        one.Ask("set search_path to mine");
+        one.Execute($"set {setting} to on");
+        one.Execute("set search_path to mine");
 
         for (var round = 0; round < 3; round++)
         {
-            Assert.Equal("off", two.Ask($"show {setting}").Row);
-            Assert.Equal("on", one.Ask($"show {setting}").Row);
+            Assert.Equal("off", two.Execute($"show {setting}").Row);
+            Assert.Equal("on", one.Execute($"show {setting}").Row);
         }
 
         Assert.Equal(1, world.Database.LoginCount);
@@ -141,13 +141,13 @@ public sealed class CockroachSessionTests
     {
         await using var world = Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Ask("set search_path to mine");
-        one.Ask("set app.tenant to 'blue'");
+        one.Execute("set search_path to mine");
+        one.Execute("set app.tenant to 'blue'");
 
-        Assert.Equal("\"$user\", public", two.Ask("show search_path").Row);
-        Assert.Equal(SqlState.UndefinedObject, two.Ask("show app.tenant").SqlState);
-        Assert.Equal("mine", one.Ask("show search_path").Row);
-        Assert.Equal("blue", one.Ask("show app.tenant").Row);
+        Assert.Equal("\"$user\", public", two.Execute("show search_path").Row);
+        Assert.Equal(SqlState.UndefinedObject, two.Execute("show app.tenant").SqlState);
+        Assert.Equal("mine", one.Execute("show search_path").Row);
+        Assert.Equal("blue", one.Execute("show app.tenant").Row);
         world.AssertClean();
     }
 
@@ -162,13 +162,13 @@ public sealed class CockroachSessionTests
             "default_pool_size = 1\ntransaction_state = pin\ntrack_extra_parameters = search_path"
         );
         var (one, two) = (world.Login("alice", "app", (name, value)), world.Login());
-        one.Ask("set search_path to mine");
-        two.Query("echo mine");
+        one.Execute("set search_path to mine");
+        two.SendQuery("echo mine");
         world.Run();
-        Assert.Equal(0, two.Answers);
+        Assert.Equal(0, two.ResponseCount);
 
-        one.Ask("reset search_path");
-        Assert.Equal("mine", two.Take().Row);
+        one.Execute("reset search_path");
+        Assert.Equal("mine", two.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -178,30 +178,30 @@ public sealed class CockroachSessionTests
         await using var world = Start("default_pool_size = 1");
         world.Database.Schema.Functions = [new("x", "begin return 1; end")];
         var client = world.Login();
-        client.Ask("echo x()");
+        client.Execute("echo x()");
         Assert.Equal("echo x()", world.Database.Queries[^1]);
 
         world.Database.Schema.Functions = [new("x", "begin perform set_config('app.tenant', 'a', false); end")];
         world.AdvanceSeconds(20);
-        client.Ask("echo y");
-        client.Ask("echo x()");
+        client.Execute("echo y");
+        client.Execute("echo x()");
         Assert.Contains("'app.tenant'", world.Database.Queries[^1], StringComparison.Ordinal);
-        Assert.Equal(2, world.Database.Queries.Count(sql => sql == CockroachSchema.Rows));
+        Assert.Equal(2, world.Database.Queries.Count(sql => sql == CockroachCatalogQueries.SelectAll));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_catalogue_is_read_in_the_present_and_its_client_still_reads_history()
+    public async Task The_catalog_is_read_in_the_present_and_its_client_still_reads_history()
     {
         await using var world = Start("default_pool_size = 1");
         var client = world.Login();
-        client.Ask($"set {FollowerReads} to on");
+        client.Execute($"set {FollowerReads} to on");
         world.AdvanceSeconds(20);
-        client.Ask("echo x");
+        client.Execute("echo x");
 
-        Assert.Equal($"RESET \"{FollowerReads}\"", world.Database.ExecutedOf("").Last());
-        Assert.Equal(CockroachSchema.Rows, world.Database.Queries[^1]);
-        Assert.Equal("on", client.Ask($"show {FollowerReads}").Row);
+        Assert.Equal($"RESET \"{FollowerReads}\"", world.Database.GetExecuted("").Last());
+        Assert.Equal(CockroachCatalogQueries.SelectAll, world.Database.Queries[^1]);
+        Assert.Equal("on", client.Execute($"show {FollowerReads}").Row);
         world.AssertClean();
     }
 

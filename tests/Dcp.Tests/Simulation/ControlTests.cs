@@ -1,6 +1,6 @@
 using Dcp.Server.Admin;
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Simulation;
 
@@ -12,55 +12,55 @@ public sealed class ControlTests
     {
         await using var world = World.Start("default_pool_size = 3");
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
-        two.Ask("echo idle");
-        one.Ask("begin");
-        PoolSet.Pause(world.Pooler.Host.Catalog.Databases);
+        two.Execute("echo idle");
+        one.Execute("begin");
+        PoolSet.Pause(world.Pooler.Host.Registry.Databases);
         world.Run();
         Assert.Equal((1, 0), (world.Pool().Active, world.Pool().Idle));
-        two.Query("echo two");
-        var late = world.Join("bob");
+        two.SendQuery("echo two");
+        var late = world.BeginLogin("bob");
         world.AdvanceSeconds(10);
-        Assert.Equal(0, two.Answers);
+        Assert.Equal(0, two.ResponseCount);
         Assert.False(late.IsReady);
-        Assert.Equal("mine", one.Ask("echo mine").Row);
-        one.Ask("commit");
+        Assert.Equal("mine", one.Execute("echo mine").Row);
+        one.Execute("commit");
         Assert.Empty(world.Pool().Servers);
         Assert.Empty(world.Database.Backends);
 
-        PoolSet.Resume(world.Pooler.Host.Catalog.Databases);
+        PoolSet.Resume(world.Pooler.Host.Registry.Databases);
         world.Run();
 
-        Assert.Equal("two", two.Take().Row);
+        Assert.Equal("two", two.ReadResponse().Row);
         Assert.True(late.IsReady);
-        Assert.Equal("three", three.Ask("echo three").Row);
+        Assert.Equal("three", three.Execute("echo three").Row);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task After_a_pause_new_clients_are_greeted_with_what_the_database_has_now(bool ofAll)
+    public async Task After_a_pause_new_clients_get_the_database_s_current_parameters(bool pausesAll)
     {
         await using var world = World.Start();
-        var databases = world.Pooler.Host.Catalog.Databases;
-        world.Login().Ask("echo before");
-        if (ofAll)
+        var databases = world.Pooler.Host.Registry.Databases;
+        world.Login().Execute("echo before");
+        if (pausesAll)
             world.Pools.PauseAll();
         else
             PoolSet.Pause(databases);
         world.Run();
-        var meanwhile = world.Login();
+        var concurrent = world.Login();
         world.Database.Defaults["TimeZone"] = "Asia/Tokyo";
 
-        if (ofAll)
+        if (pausesAll)
             world.Pools.ResumeAll();
         else
             PoolSet.Resume(databases);
         var client = world.Login();
 
-        Assert.Equal("UTC", meanwhile.Parameters["TimeZone"]);
+        Assert.Equal("UTC", concurrent.Parameters["TimeZone"]);
         Assert.Equal("Asia/Tokyo", client.Parameters["TimeZone"]);
-        Assert.Equal("Asia/Tokyo", client.Ask("show TimeZone").Row);
+        Assert.Equal("Asia/Tokyo", client.Execute("show TimeZone").Row);
         world.AssertClean();
     }
 
@@ -68,17 +68,17 @@ public sealed class ControlTests
     public async Task Pause_of_one_database_leaves_the_others()
     {
         await using var world = World.Start();
-        var (here, there) = (world.Login("alice", "app"), world.Login("alice", "other"));
-        PoolSet.Pause(world.Pooler.Host.Catalog.Databases.Where(database => database.Name == "app"));
+        var (paused, unpaused) = (world.Login("alice", "app"), world.Login("alice", "other"));
+        PoolSet.Pause(world.Pooler.Host.Registry.Databases.Where(database => database.Name == "app"));
         world.Run();
-        here.Query("echo here");
+        paused.SendQuery("echo here");
         world.AdvanceSeconds(1);
 
-        Assert.Equal(0, here.Answers);
-        Assert.Equal("there", there.Ask("echo there").Row);
-        PoolSet.Resume(world.Pooler.Host.Catalog.Databases);
+        Assert.Equal(0, paused.ResponseCount);
+        Assert.Equal("there", unpaused.Execute("echo there").Row);
+        PoolSet.Resume(world.Pooler.Host.Registry.Databases);
         world.Run();
-        Assert.Equal("here", here.Take().Row);
+        Assert.Equal("here", paused.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -88,7 +88,7 @@ public sealed class ControlTests
         await using var world = World.Start("default_pool_size = 1");
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
         foreach (var client in clients)
-            client.Query("sleep 1000");
+            client.SendQuery("sleep 1000");
         world.Run();
         Assert.Single(world.Database.Backends);
 
@@ -96,7 +96,7 @@ public sealed class ControlTests
 
         Assert.Equal(3, world.Database.Backends.Count);
         world.AdvanceSeconds(2);
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
         world.AssertClean();
     }
 
@@ -106,7 +106,7 @@ public sealed class ControlTests
         await using var world = World.Start("default_pool_size = 4");
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
         foreach (var client in clients)
-            client.Query("sleep 10");
+            client.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
         Assert.Equal(4, world.Pool().Idle);
 
@@ -118,7 +118,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public async Task A_database_that_the_file_no_longer_has_is_gone_with_its_clients_and_servers()
+    public async Task A_database_removed_from_the_file_closes_its_clients_and_servers()
     {
         await using var world = World.Start();
         var (idle, busy, waiting, elsewhere) = (
@@ -127,18 +127,18 @@ public sealed class ControlTests
             world.Login("bob"),
             world.Login("alice", "other")
         );
-        idle.Ask("echo warm");
-        elsewhere.Ask("echo warm");
-        busy.Ask("begin");
+        idle.Execute("echo warm");
+        elsewhere.Execute("echo warm");
+        busy.Execute("begin");
         world.Database.LoginDelay = TimeSpan.FromSeconds(1);
-        waiting.Query("echo never");
+        waiting.SendQuery("echo never");
 
         world.Reload(new WorldOptions { Databases = "other = host=10.0.0.1" });
         world.AdvanceSeconds(2);
 
         Assert.All([idle, busy, waiting], client => Assert.Equal("database removed", client.Fatal?.Message));
-        Assert.Equal("well", elsewhere.Ask("echo well").Row);
-        Assert.Equal("3D000", world.Join().Fatal?.SqlState);
+        Assert.Equal("well", elsewhere.Execute("echo well").Row);
+        Assert.Equal("3D000", world.BeginLogin().Fatal?.SqlState);
         Assert.Single(world.Database.Backends);
         world.AssertClean();
     }
@@ -152,17 +152,17 @@ public sealed class ControlTests
             new System.Net.IPEndPoint(System.Net.IPAddress.Parse("10.0.0.2"), 5432)
         );
         var (idle, busy) = (world.Login(), world.Login());
-        busy.Ask("begin");
-        idle.Ask("echo warm");
+        busy.Execute("begin");
+        idle.Execute("echo warm");
 
         world.Reload(new WorldOptions { Databases = "app = host=10.0.0.2\nother = host=10.0.0.1" });
 
         Assert.Single(world.Database.Backends);
-        Assert.Equal("new", idle.Ask("echo new").Row);
-        Assert.Equal(["new"], moved.ExecutedOf("echo").Select(text => text[5..]));
-        busy.Ask("commit");
+        Assert.Equal("new", idle.Execute("echo new").Row);
+        Assert.Equal(["new"], moved.GetExecuted("echo").Select(text => text[5..]));
+        busy.Execute("commit");
         Assert.Empty(world.Database.Backends);
-        Assert.Equal("new", busy.Ask("echo new").Row);
+        Assert.Equal("new", busy.Execute("echo new").Row);
         world.AssertClean();
     }
 
@@ -177,7 +177,7 @@ public sealed class ControlTests
         Assert.NotNull(problems);
         Assert.Contains(problems, problem => problem.Text.Contains("default_pool_size", StringComparison.Ordinal));
         Assert.Equal(2, world.Pooler.Host.Settings.DefaultPoolSize);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -187,14 +187,14 @@ public sealed class ControlTests
         await using var world = World.Start();
         var (one, two) = (world.Login(), world.Login());
         world.Pooler.Shutdown(ShutdownMode.WaitForClients);
-        Assert.True(world.Pooler.Host.IsEnding);
+        Assert.True(world.Pooler.Host.IsShuttingDown);
         world.AdvanceSeconds(5);
-        Assert.Equal("still here", one.Ask("echo still here").Row);
+        Assert.Equal("still here", one.Execute("echo still here").Row);
         Assert.Null(world.TryConnect());
-        one.Leave();
+        one.Terminate();
         world.AdvanceSeconds(5);
         Assert.False(world.Pooler.Ended.IsCompleted);
-        two.Leave();
+        two.Terminate();
         world.AdvanceSeconds(1);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
@@ -205,20 +205,20 @@ public sealed class ControlTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (idle, busy, waiting) = (world.Login(), world.Login(), world.Login());
-        busy.Ask("begin");
-        waiting.Query("echo waiting");
+        busy.Execute("begin");
+        waiting.SendQuery("echo waiting");
         world.Run();
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(1);
         Assert.Equal("57P01", waiting.Fatal?.SqlState);
         Assert.False(idle.IsClosed);
-        idle.Query("echo late");
+        idle.SendQuery("echo late");
         world.Run();
         Assert.Equal("57P01", idle.Fatal?.SqlState);
         Assert.Null(world.TryConnect());
-        Assert.Equal("mine", busy.Ask("echo mine").Row);
+        Assert.Equal("mine", busy.Execute("echo mine").Row);
         Assert.False(world.Pooler.Ended.IsCompleted);
-        Assert.Equal("COMMIT", busy.Ask("commit").Tag);
+        Assert.Equal("COMMIT", busy.Execute("commit").Tag);
         world.AdvanceSeconds(1);
 
         Assert.Equal("57P01", busy.Fatal?.SqlState);
@@ -232,11 +232,11 @@ public sealed class ControlTests
     {
         await using var world = World.Start($"pool_mode = {mode}");
         var client = world.Login();
-        client.Ask(sql);
+        client.Execute(sql);
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(2);
 
-        Assert.Equal("fine", client.Ask("echo fine").Row);
+        Assert.Equal("fine", client.Execute("echo fine").Row);
         Assert.False(world.Pooler.Ended.IsCompleted);
     }
 
@@ -247,16 +247,18 @@ public sealed class ControlTests
     {
         await using var world = World.Start();
         var client = world.Login("alice", "app", ("replication", "yes"));
-        client.Query("sleep 600000");
+        client.SendQuery("sleep 600000");
         world.Run();
-        world.Database.Backends[0].Say(output => output.Write([(byte)'d', 0, 0, 0, (byte)(missing + 6), 1, 2]));
+        world
+            .Database.Backends[0]
+            .SendUnsolicited(output => output.Write([(byte)'d', 0, 0, 0, (byte)(missing + 6), 1, 2]));
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(2);
 
         Assert.True(world.Pooler.Ended.IsCompleted);
         // An error within a message would be taken for the stream's data.
         Assert.Equal(missing == 0 ? "57P01" : null, client.Fatal?.SqlState);
-        Assert.Equal(missing > 0, client.HasHalfMessage(7));
+        Assert.Equal(missing > 0, client.HasPartialMessage(7));
     }
 
     [Fact]
@@ -264,7 +266,7 @@ public sealed class ControlTests
     {
         await using var world = World.Start();
         var (idle, busy) = (world.Login(), world.Login());
-        busy.Query("sleep 60000");
+        busy.SendQuery("sleep 60000");
         world.Run();
         world.Pooler.Shutdown(ShutdownMode.Immediate);
         world.AdvanceSeconds(1);
@@ -275,7 +277,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public async Task A_second_request_ends_at_once()
+    public async Task A_second_shutdown_request_exits_at_once()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -297,7 +299,7 @@ public sealed class ControlTests
         var problem = Assert.Single(world.Pooler.Log.Problems.All);
         Assert.Equal((ProblemKind.Config, null), (problem.Kind, problem.Until));
         Assert.Contains("transactoin", problem.Text, StringComparison.Ordinal);
-        Assert.Equal("well", world.Login().Ask("echo well").Row);
+        Assert.Equal("well", world.Login().Execute("echo well").Row);
 
         Assert.Null(world.Reload(new WorldOptions()));
         Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).Until);

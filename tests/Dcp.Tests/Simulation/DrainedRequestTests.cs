@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
@@ -9,7 +9,7 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class DrainedRequestTests
 {
-    private static readonly ErrorFields s_goodbye = ErrorFields.Error(
+    private static readonly ErrorFields s_shutdownError = ErrorFields.Error(
         SqlState.AdminShutdown,
         "server is shutting down"
     );
@@ -19,29 +19,34 @@ public sealed class DrainedRequestTests
     [InlineData("echo", true)]
     [InlineData("begin", false)]
     [InlineData("begin", true)]
-    public async Task A_request_that_is_answered_by_a_goodbye_alone_runs_on_another_node(string verb, bool isFatal)
+    public async Task A_request_that_is_answered_by_a_shutdown_error_alone_runs_on_another_node(
+        string verb,
+        bool isFatal
+    )
     {
         await using NodePair nodes = new("inter=60s");
-        nodes.Use(8);
+        nodes.OccupyServers(8);
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => nodes.World.Login())];
-        nodes.World.Database.Goodbye = isFatal ? ErrorFields.Fatal(s_goodbye.SqlState, s_goodbye.Message) : s_goodbye;
+        nodes.World.Database.DrainError = isFatal
+            ? ErrorFields.Fatal(s_shutdownError.SqlState, s_shutdownError.Message)
+            : s_shutdownError;
         for (var i = 0; i < clients.Length; i++)
-            clients[i].Query(verb == "begin" ? $"begin c{i}" : $"echo e{i}");
+            clients[i].SendQuery(verb == "begin" ? $"begin c{i}" : $"echo e{i}");
         nodes.World.AdvanceSeconds(1);
 
         for (var i = 0; i < clients.Length; i++)
         {
-            var answer = clients[i].Take();
-            Assert.Null(answer.Error);
+            var response = clients[i].ReadResponse();
+            Assert.Null(response.Error);
             if (verb == "begin")
-                Assert.Null(clients[i].Ask($"commit c{i}").Error);
+                Assert.Null(clients[i].Execute($"commit c{i}").Error);
             else
-                Assert.Equal($"e{i}", answer.Row);
+                Assert.Equal($"e{i}", response.Row);
         }
 
-        Assert.Equal(verb == "begin" ? 0 : 8, nodes.Second.ExecutedOf("echo").Distinct().Count());
-        Assert.Empty(nodes.World.Database.ExecutedOf(verb));
-        Assert.InRange(Sum(nodes).Reruns, 1, 4);
+        Assert.Equal(verb == "begin" ? 0 : 8, nodes.Second.GetExecuted("echo").Distinct().Count());
+        Assert.Empty(nodes.World.Database.GetExecuted(verb));
+        Assert.InRange(SumCounters(nodes).RequestRetries, 1, 4);
         nodes.World.AssertClean();
     }
 
@@ -50,52 +55,52 @@ public sealed class DrainedRequestTests
     /// its servers.
     /// </summary>
     [Fact]
-    public async Task The_first_goodbye_is_heard_before_the_next_check()
+    public async Task The_first_shutdown_error_takes_effect_before_the_next_check()
     {
         await using NodePair nodes = new("inter=60s");
-        nodes.Use(8);
+        nodes.OccupyServers(8);
         Assert.Equal((4, 4), nodes.Backends);
-        nodes.World.Database.Goodbye = s_goodbye;
-        nodes.Answers[0] = NodePair.Draining;
+        nodes.World.Database.DrainError = s_shutdownError;
+        nodes.HealthResponses[0] = NodePair.Draining;
         SimClient[] clients = [.. Enumerable.Range(0, 5).Select(_ => nodes.World.Login())];
         foreach (var client in clients)
         {
-            client.Query("sleep 100");
+            client.SendQuery("sleep 100");
             nodes.World.Run();
         }
 
         // Of five servers in use at a time one at least is the node's; no time has passed.
-        Assert.Equal("DRAIN (UP)", nodes.StatusOf(0));
+        Assert.Equal("DRAIN (UP)", nodes.GetStatus(0));
         Assert.Equal(0, nodes.Backends.First);
-        Assert.Equal(1, Sum(nodes).Reruns);
+        Assert.Equal(1, SumCounters(nodes).RequestRetries);
         nodes.World.AdvanceSeconds(1);
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
         nodes.World.AssertClean();
     }
 
     [Fact]
-    public async Task Prepared_statements_are_where_the_request_goes()
+    public async Task Prepared_statements_follow_a_moved_request()
     {
         await using NodePair nodes = new("inter=60s");
-        nodes.Use(8);
+        nodes.OccupyServers(8);
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => nodes.World.Login())];
         foreach (var client in clients)
-            Prepared(client, "known", "echo $1", parses: true, "before");
+            SendPrepared(client, "known", "echo $1", parses: true, "before");
         nodes.World.AdvanceSeconds(1);
         foreach (var client in clients)
-            Assert.Equal("before", client.Take().Row);
+            Assert.Equal("before", client.ReadResponse().Row);
 
-        nodes.World.Database.Goodbye = s_goodbye;
+        nodes.World.Database.DrainError = s_shutdownError;
         for (var i = 0; i < clients.Length; i++)
-            Prepared(clients[i], i % 2 == 0 ? "known" : "new", "echo $1", parses: i % 2 != 0, $"p{i}");
+            SendPrepared(clients[i], i % 2 == 0 ? "known" : "new", "echo $1", parses: i % 2 != 0, $"p{i}");
         nodes.World.AdvanceSeconds(1);
         for (var i = 0; i < clients.Length; i++)
-            Assert.Equal($"p{i}", clients[i].Take().Row);
+            Assert.Equal($"p{i}", clients[i].ReadResponse().Row);
         for (var i = 0; i < clients.Length; i++)
-            Prepared(clients[i], i % 2 == 0 ? "known" : "new", "", parses: false, $"q{i}");
+            SendPrepared(clients[i], i % 2 == 0 ? "known" : "new", "", parses: false, $"q{i}");
         nodes.World.AdvanceSeconds(1);
         for (var i = 0; i < clients.Length; i++)
-            Assert.Equal($"q{i}", clients[i].Take().Row);
+            Assert.Equal($"q{i}", clients[i].ReadResponse().Row);
         nodes.World.AssertClean();
     }
 
@@ -104,20 +109,20 @@ public sealed class DrainedRequestTests
     /// anything for the client.
     /// </summary>
     [Fact]
-    public async Task A_server_that_is_lost_while_it_is_prepared_costs_the_client_nothing()
+    public async Task A_server_that_is_lost_while_it_is_prepared_does_not_affect_the_client()
     {
         await using NodePair nodes = new("inter=60s retry_drained=0");
-        nodes.Use(8);
+        nodes.OccupyServers(8);
         SimClient[] clients =
         [
             .. Enumerable.Range(0, 8).Select(_ => nodes.World.Login(parameters: ("TimeZone", "Asia/Tokyo"))),
         ];
-        nodes.World.Database.Goodbye = s_goodbye;
+        nodes.World.Database.DrainError = s_shutdownError;
         foreach (var client in clients)
-            client.Query("show TimeZone");
+            client.SendQuery("show TimeZone");
         nodes.World.AdvanceSeconds(1);
 
-        Assert.All(clients, client => Assert.Equal("Asia/Tokyo", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("Asia/Tokyo", client.ReadResponse().Row));
         nodes.World.AssertClean();
     }
 
@@ -128,12 +133,12 @@ public sealed class DrainedRequestTests
     {
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
-        client.Query(sql);
+        client.SendQuery(sql);
         nodes.World.AdvanceSeconds(5);
 
         Assert.Equal("57P01", client.Fatal?.SqlState);
         Assert.True(client.IsClosed);
-        Assert.Equal(sql == "die" ? 5 : 0, Sum(nodes).Reruns);
+        Assert.Equal(sql == "die" ? 5 : 0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
 
@@ -142,9 +147,9 @@ public sealed class DrainedRequestTests
     {
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
-        Assert.Equal("57P01", client.Ask("fail 57P01").SqlState);
-        Assert.Equal("on", client.Ask("echo on").Row);
-        Assert.Equal(0, Sum(nodes).Reruns);
+        Assert.Equal("57P01", client.Execute("fail 57P01").SqlState);
+        Assert.Equal("on", client.Execute("echo on").Row);
+        Assert.Equal(0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
 
@@ -152,24 +157,28 @@ public sealed class DrainedRequestTests
     [InlineData("retry_drained=0", "")]
     [InlineData("pool_mode=session", "")]
     [InlineData("flavor=postgresql check=http://:8080/health?ready=1", "")]
-    public async Task It_can_be_switched_off_and_is_for_transactions_of_CockroachDB_only(string words, string settings)
+    public async Task Retry_drained_can_be_disabled_and_only_applies_to_CockroachDB_transactions(
+        string words,
+        string settings
+    )
     {
         await using NodePair nodes = new($"inter=60s {words}", settings);
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => nodes.World.Login())];
-        // A server for each, which has just been used: none is opened while its node says goodbye, and none has rested.
+        // A server for each, which has just been used: none is opened while its node shuts down, and none has been
+        // idle.
         foreach (var client in clients)
-            client.Query("sleep 5");
+            client.SendQuery("sleep 5");
         nodes.World.AdvanceSeconds(0.005);
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
-        nodes.World.Database.Goodbye = nodes.Second.Goodbye = s_goodbye;
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
+        nodes.World.Database.DrainError = nodes.Second.DrainError = s_shutdownError;
         foreach (var client in clients)
-            client.Query("echo second");
+            client.SendQuery("echo second");
         nodes.World.AdvanceSeconds(1);
 
         Assert.All(clients, client =>
             Assert.Contains("57P01", new[] { client.Fatal?.SqlState, client.Current.SqlState })
         );
-        Assert.Equal(0, Sum(nodes).Reruns);
+        Assert.Equal(0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
 
@@ -178,14 +187,14 @@ public sealed class DrainedRequestTests
     {
         await using NodePair nodes = new("inter=60s");
         var client = nodes.World.Login();
-        client.Ask("echo first");
-        nodes.World.Database.Goodbye = nodes.Second.Goodbye = s_goodbye;
-        client.Query("echo one");
-        client.Query("echo two");
+        client.Execute("echo first");
+        nodes.World.Database.DrainError = nodes.Second.DrainError = s_shutdownError;
+        client.SendQuery("echo one");
+        client.SendQuery("echo two");
         nodes.World.AdvanceSeconds(1);
 
         Assert.Equal("57P01", client.Current.SqlState ?? client.Fatal?.SqlState);
-        Assert.Equal(0, Sum(nodes).Reruns);
+        Assert.Equal(0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
 
@@ -199,25 +208,28 @@ public sealed class DrainedRequestTests
         await using NodePair nodes = new("inter=20ms", "retry_serialization = 60");
         nodes.World.AdvanceSeconds(1);
         var client = nodes.World.Login();
-        client.Query("update one 30");
+        client.SendQuery("update one 30");
         nodes.World.AdvanceSeconds(0.2);
-        var at = nodes.World.Database.Conflicts.ContainsKey("one") ? 0 : 1;
-        var (here, there) = at == 0 ? (nodes.World.Database, nodes.Second) : (nodes.Second, nodes.World.Database);
-        nodes.Answers[at] = NodePair.Draining;
+        var nodeIndex = nodes.World.Database.Conflicts.ContainsKey("one") ? 0 : 1;
+        var (current, otherNode) =
+            nodeIndex == 0 ? (nodes.World.Database, nodes.Second) : (nodes.Second, nodes.World.Database);
+        nodes.HealthResponses[nodeIndex] = NodePair.Draining;
         nodes.World.AdvanceSeconds(5);
 
-        Assert.Equal("UPDATE 1", client.Take().Tag);
-        Assert.InRange(here.Conflicts["one"], 1, 29);
-        Assert.Equal(31, there.Conflicts["one"]);
-        Assert.Equal((1, 1), (Sum(nodes).Reruns, Sum(nodes).RetriesSucceeded));
+        Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
+        Assert.InRange(current.Conflicts["one"], 1, 29);
+        Assert.Equal(31, otherNode.Conflicts["one"]);
+        Assert.Equal((1, 1), (SumCounters(nodes).RequestRetries, SumCounters(nodes).RetriesSucceeded));
         nodes.World.AssertClean();
     }
 
-    /// <summary>The second try, too, may be what meets the goodbye of a node that had not announced anything.</summary>
+    /// <summary>
+    /// The second try, too, may be what meets the shutdown of a node that had not announced anything.
+    /// </summary>
     [Theory]
     [InlineData(3, "UPDATE 1", null)]
     [InlineData(30, null, "40001")]
-    public async Task A_try_after_40001_that_is_answered_by_a_goodbye_runs_on_another_node_and_is_counted_on(
+    public async Task A_retry_after_40001_that_gets_a_shutdown_error_moves_and_keeps_its_count(
         int failures,
         string? tag,
         string? error
@@ -225,20 +237,22 @@ public sealed class DrainedRequestTests
     {
         await using NodePair nodes = new("inter=60s", "retry_serialization = 5");
         var client = nodes.World.Login();
-        client.Query($"update one {failures}");
+        client.SendQuery($"update one {failures}");
         nodes.World.AdvanceSeconds(0.003);
-        var isHere = nodes.World.Database.Conflicts.ContainsKey("one");
-        var (here, there) = isHere ? (nodes.World.Database, nodes.Second) : (nodes.Second, nodes.World.Database);
-        var before = here.Conflicts["one"];
+        var isOnFirstNode = nodes.World.Database.Conflicts.ContainsKey("one");
+        var (current, otherNode) = isOnFirstNode
+            ? (nodes.World.Database, nodes.Second)
+            : (nodes.Second, nodes.World.Database);
+        var before = current.Conflicts["one"];
         Assert.InRange(before, 1, 2);
-        here.Goodbye = s_goodbye;
+        current.DrainError = s_shutdownError;
         nodes.World.AdvanceSeconds(5);
 
-        var answer = client.Take();
-        Assert.Equal((tag, error), (answer.SqlState is null ? answer.Tag : null, answer.SqlState));
-        Assert.Equal(before, here.Conflicts["one"]);
-        Assert.Equal(Math.Min(failures + 1, 6 - before), there.Conflicts["one"]);
-        Assert.Equal(1, Sum(nodes).Reruns);
+        var response = client.ReadResponse();
+        Assert.Equal((tag, error), (response.SqlState is null ? response.Tag : null, response.SqlState));
+        Assert.Equal(before, current.Conflicts["one"]);
+        Assert.Equal(Math.Min(failures + 1, 6 - before), otherNode.Conflicts["one"]);
+        Assert.Equal(1, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
 
@@ -246,31 +260,31 @@ public sealed class DrainedRequestTests
     public async Task A_request_moved_by_a_drain_is_retried_on_its_new_node_after_40001()
     {
         await using NodePair nodes = new("inter=60s", "retry_serialization = 5");
-        nodes.Use(8);
+        nodes.OccupyServers(8);
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => nodes.World.Login())];
-        nodes.World.Database.Goodbye = s_goodbye;
+        nodes.World.Database.DrainError = s_shutdownError;
         for (var i = 0; i < clients.Length; i++)
         {
             if (i % 2 == 0)
-                clients[i].Query($"update c{i} 2");
+                clients[i].SendQuery($"update c{i} 2");
             else
-                Prepared(clients[i], "mine", $"update c{i} $1", parses: true, "2");
+                SendPrepared(clients[i], "mine", $"update c{i} $1", parses: true, "2");
         }
 
         nodes.World.AdvanceSeconds(5);
         for (var i = 0; i < clients.Length; i++)
         {
-            Assert.Equal("UPDATE 1", clients[i].Take().Tag);
+            Assert.Equal("UPDATE 1", clients[i].ReadResponse().Tag);
             Assert.Equal(3, nodes.Second.Conflicts[$"c{i}"]);
         }
 
         Assert.Empty(nodes.World.Database.Conflicts);
-        Assert.InRange(Sum(nodes).Reruns, 1, 4);
-        Assert.Equal((16, 8), (Sum(nodes).Retries, Sum(nodes).RetriesSucceeded));
+        Assert.InRange(SumCounters(nodes).RequestRetries, 1, 4);
+        Assert.Equal((16, 8), (SumCounters(nodes).Retries, SumCounters(nodes).RetriesSucceeded));
         nodes.World.AssertClean();
     }
 
-    private static void Prepared(SimClient client, string name, string sql, bool parses, string value) =>
+    private static void SendPrepared(SimClient client, string name, string sql, bool parses, string value) =>
         client.Send(output =>
         {
             if (parses)
@@ -280,7 +294,7 @@ public sealed class DrainedRequestTests
             FrontendMessages.WriteSync(output);
         });
 
-    private static Counters Sum(NodePair nodes)
+    private static Counters SumCounters(NodePair nodes)
     {
         Counters sum = new();
         foreach (var counters in nodes.World.Pools.All[0].CountersByReactor)

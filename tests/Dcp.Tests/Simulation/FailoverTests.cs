@@ -1,6 +1,6 @@
 using System.Net;
-using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
 
@@ -9,38 +9,38 @@ namespace Dcp.Tests.Simulation;
 /// <summary>A standby is promoted, an old primary comes back, a check fails: what clients notice of it.</summary>
 public sealed class FailoverTests
 {
-    private const string Checked = "check=query check_user=alice check_query='echo 1' inter=1s fall=2 rise=1";
-    private const string Two = $"host=10.0.0.1,10.0.0.2 target_session_attrs=read-write {Checked}";
+    private const string CheckKeys = "check=query check_user=alice check_query='echo 1' inter=1s fall=2 rise=1";
+    private const string TwoHosts = $"host=10.0.0.1,10.0.0.2 target_session_attrs=read-write {CheckKeys}";
 
     [Fact]
-    public async Task Nobody_hears_of_a_commit_that_the_new_primary_does_not_have()
+    public async Task No_commit_is_confirmed_that_the_new_primary_does_not_have()
     {
         await using var world = StartTwo(out var other);
         var client = world.Login();
-        client.Query("sleep 20000");
+        client.SendQuery("sleep 20000");
         world.AdvanceSeconds(2);
         world.Database.Stall(true);
         Promote(other, 2);
         world.AdvanceSeconds(2);
-        Assert.Equal((0, true), (client.Answers, client.IsClosed));
+        Assert.Equal((0, true), (client.ResponseCount, client.IsClosed));
         Assert.Equal(
             ("57P01", "server connection closed: another host is the primary"),
             (client.Fatal?.SqlState, client.Fatal?.Message)
         );
-        Assert.Equal("new", world.Login().Ask("echo new").Row);
+        Assert.Equal("new", world.Login().Execute("echo new").Row);
 
         // The old primary thaws, and still says that it is one.
         world.Database.Stall(false);
         world.AdvanceSeconds(5);
-        world.Use(4);
+        world.OccupyServers(4);
         Assert.Empty(world.Database.Backends);
         Assert.Equal(1, world.Log.Count("app/10.0.0.1 claims to be the primary (timeline 1), but 10.0.0.2"));
-        Assert.Equal([false, true], Members(world).Select(member => member.IsUp));
+        Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
 
         // It follows the new one, and would be used again if it were promoted.
         SetRole(world.Database, isStandby: true);
         world.AdvanceSeconds(3);
-        Assert.Equal([true, true], Members(world).Select(member => member.IsUp));
+        Assert.Equal([true, true], GetTargetStates(world).Select(target => target.IsUp));
         world.AssertClean();
     }
 
@@ -50,26 +50,26 @@ public sealed class FailoverTests
         await using var world = StartTwo(out var other);
         Promote(other, 2);
         world.AdvanceSeconds(3);
-        Assert.Equal([false, true], Members(world).Select(member => member.IsUp));
+        Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
 
-        Targets(world).Set("10.0.0.2", AdminState.Maint, null);
+        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(2);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Empty(other.Backends);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Without_checks_a_login_finds_the_old_primary_out()
+    public async Task Without_checks_a_login_detects_the_demoted_primary()
     {
         await using var world = Start("host=10.0.0.1,10.0.0.2 target_session_attrs=read-write", out var other);
         SetRole(world.Database, isStandby: false);
         SetRole(other, isStandby: false);
         (world.Database.Schema.Timeline, other.Schema.Timeline) = (4, 5);
-        world.Use(1);
-        world.Use(1);
+        world.OccupyServers(1);
+        world.OccupyServers(1);
         world.Pool().Pool.CloseAll("the test wants none");
-        world.Use(8);
+        world.OccupyServers(8);
 
         Assert.Equal((0, 8), (world.Database.Backends.Count, other.Backends.Count));
         world.AssertClean();
@@ -79,16 +79,16 @@ public sealed class FailoverTests
     public async Task A_check_that_fails_takes_no_working_server_from_the_only_primary()
     {
         await using var world = StartTwo(out var other);
-        world.Use(4);
+        world.OccupyServers(4);
         var logins = world.Database.LoginCount;
 
         // As with a postmaster that hangs: there are no new sessions, and those that there are work.
         world.Database.StopListening();
         world.AdvanceSeconds(30);
-        Assert.Equal([false, true], Members(world).Select(member => member.IsUp));
+        Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
         for (var i = 0; i < 5; i++)
         {
-            world.Use(4);
+            world.OccupyServers(4);
             world.AdvanceSeconds(1);
         }
 
@@ -98,7 +98,7 @@ public sealed class FailoverTests
         Promote(other, 2);
         world.AdvanceSeconds(2);
         Assert.Empty(world.Database.Backends);
-        world.Use(4);
+        world.OccupyServers(4);
         world.Database.Start();
         SetRole(world.Database, isStandby: true);
         world.AssertClean();
@@ -108,14 +108,14 @@ public sealed class FailoverTests
     public async Task A_frozen_primary_gets_no_more_requests_and_its_clients_wait_for_the_next()
     {
         await using var world = StartTwo(out var other);
-        world.Use(4);
+        world.OccupyServers(4);
         world.Database.Stall(true);
         world.AdvanceSeconds(4);
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
         foreach (var client in clients)
-            client.Query("echo in");
+            client.SendQuery("echo in");
         world.AdvanceSeconds(20);
-        Assert.All(clients, client => Assert.Equal(0, client.Answers));
+        Assert.All(clients, client => Assert.Equal(0, client.ResponseCount));
         var problem = Assert.Single(world.Pooler.Log.Problems.All);
         Assert.Equal((ProblemKind.Hosts, null), (problem.Kind, problem.Until));
         Assert.StartsWith("app: no host is read-write, 4 clients waiting, ", problem.Text, StringComparison.Ordinal);
@@ -123,7 +123,7 @@ public sealed class FailoverTests
 
         Promote(other, 2);
         world.AdvanceSeconds(3);
-        Assert.All(clients, client => Assert.Equal("in", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("in", client.ReadResponse().Row));
         Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).Until);
         Assert.Equal(1, world.Log.Count("a host is available again"));
         world.Database.Stall(false);
@@ -134,29 +134,29 @@ public sealed class FailoverTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task New_clients_are_greeted_with_the_role_that_the_last_check_found(bool hasServers)
+    public async Task New_clients_are_sent_the_role_that_the_last_check_found(bool hasServers)
     {
-        await using var world = Start($"host=10.0.0.1 {Checked}", out _);
+        await using var world = Start($"host=10.0.0.1 {CheckKeys}", out _);
         SetRole(world.Database, isStandby: true);
-        world.Use(1);
-        Assert.Equal("on", Greeting(world));
+        world.OccupyServers(1);
+        Assert.Equal("on", GetLoginRole(world));
         if (!hasServers)
             world.Pool().Pool.CloseAll("the test wants none");
         SetRole(world.Database, isStandby: false);
         world.AdvanceSeconds(1.2);
-        Assert.Equal("off", Greeting(world));
+        Assert.Equal("off", GetLoginRole(world));
         SetRole(world.Database, isStandby: true);
         world.AdvanceSeconds(1.2);
-        Assert.Equal("on", Greeting(world));
+        Assert.Equal("on", GetLoginRole(world));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task New_clients_are_greeted_with_the_new_default_for_read_only_transactions()
+    public async Task New_clients_are_sent_the_new_default_for_read_only_transactions()
     {
-        await using var world = Start($"host=10.0.0.1 {Checked}", out _);
+        await using var world = Start($"host=10.0.0.1 {CheckKeys}", out _);
         SetRole(world.Database, isStandby: false);
-        world.Use(1);
+        world.OccupyServers(1);
         world.AdvanceSeconds(2);
         Assert.Equal("off", world.Login().Parameters[TargetRole.ReadOnlyDefault]);
         world.Database.Defaults[TargetRole.ReadOnlyDefault] = "on";
@@ -166,7 +166,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_server_that_is_not_what_is_asked_for_changes_no_greeting()
+    public async Task A_server_with_the_wrong_role_changes_no_login_parameters()
     {
         await using var world = Start(
             "host=10.0.0.2,10.0.0.1 load_balance_hosts=disable target_session_attrs=read-write",
@@ -175,56 +175,58 @@ public sealed class FailoverTests
         SetRole(other, isStandby: true);
         other.Defaults["TimeZone"] = "Mars/Olympus";
         SetRole(world.Database, isStandby: false);
-        world.Use(2);
+        world.OccupyServers(2);
         var client = world.Login();
 
-        Assert.Equal("off", client.Parameters[TargetRole.Recovery]);
+        Assert.Equal("off", client.Parameters[TargetRole.InHotStandby]);
         Assert.NotEqual("Mars/Olympus", client.Parameters["TimeZone"]);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_connected_client_hears_of_a_promotion_with_its_next_answer()
+    public async Task A_connected_client_is_notified_of_a_promotion_with_its_next_response()
     {
         await using var world = Start("host=10.0.0.1", out _);
         SetRole(world.Database, isStandby: true);
         SimClient[] clients = [world.Login(), world.Login()];
-        Assert.All(clients, client => Assert.Equal("in", client.Ask("echo in").Row));
+        Assert.All(clients, client => Assert.Equal("in", client.Execute("echo in").Row));
         SetRole(world.Database, isStandby: false);
         foreach (var backend in world.Database.Backends.ToArray())
-            backend.Say(connection => BackendMessages.WriteParameterStatus(connection, TargetRole.Recovery, "off"));
+            backend.SendUnsolicited(connection =>
+                BackendMessages.WriteParameterStatus(connection, TargetRole.InHotStandby, "off")
+            );
         world.Run();
-        Assert.All(clients, client => Assert.Equal("on", client.Parameters[TargetRole.Recovery]));
+        Assert.All(clients, client => Assert.Equal("on", client.Parameters[TargetRole.InHotStandby]));
 
-        Assert.All(clients, client => Assert.Equal("in", client.Ask("echo in").Row));
-        Assert.All(clients, client => Assert.Equal("off", client.Parameters[TargetRole.Recovery]));
+        Assert.All(clients, client => Assert.Equal("in", client.Execute("echo in").Row));
+        Assert.All(clients, client => Assert.Equal("off", client.Parameters[TargetRole.InHotStandby]));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_whose_primary_became_a_standby_is_sent_away_when_a_write_is_refused()
+    public async Task A_client_whose_primary_became_a_standby_is_disconnected_when_a_write_is_rejected()
     {
         await using var world = Start("host=10.0.0.1", out _);
         SetRole(world.Database, isStandby: false);
         var writer = world.Login();
-        Assert.Equal("in", writer.Ask("echo in").Row);
+        Assert.Equal("in", writer.Execute("echo in").Row);
         var reader = world.Login();
         world.Database.Stop(ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection"));
         world.Run();
         world.Database.Start();
         SetRole(world.Database, isStandby: true);
-        Assert.Equal("in", reader.Ask("echo in").Row);
+        Assert.Equal("in", reader.Execute("echo in").Row);
 
-        Assert.Equal("25006", writer.Ask("fail 25006").Error?.SqlState);
+        Assert.Equal("25006", writer.Execute("fail 25006").Error?.SqlState);
         world.Run();
         Assert.True(writer.IsClosed);
         Assert.Equal("the database has become a standby", writer.Fatal?.Message);
-        Assert.Equal("in", reader.Ask("echo in").Row);
+        Assert.Equal("in", reader.Execute("echo in").Row);
 
         // This one knows that it is on a standby.
         var late = world.Login();
-        Assert.Equal("25006", late.Ask("fail 25006").Error?.SqlState);
-        Assert.Equal("in", late.Ask("echo in").Row);
+        Assert.Equal("25006", late.Execute("fail 25006").Error?.SqlState);
+        Assert.Equal("in", late.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -234,38 +236,38 @@ public sealed class FailoverTests
         await using var world = Start("host=10.0.0.1,10.0.0.2 target_session_attrs=read-write", out var other);
         SetRole(world.Database, isStandby: false);
         SetRole(other, isStandby: true);
-        world.Database.Refusal = ErrorFields.Fatal(SqlState.TooManyConnections, "sorry, too many clients already");
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.TooManyConnections, "sorry, too many clients already");
         for (var i = 0; i < 3; i++)
         {
-            var client = world.Join(parameters: ("application_name", "psql"));
+            var client = world.BeginLogin(parameters: ("application_name", "psql"));
             world.AdvanceSeconds(2);
             Assert.Equal("sorry, too many clients already", client.Fatal?.Message);
         }
 
-        world.Database.Refusal = null;
+        world.Database.Rejection = null;
         world.AdvanceSeconds(2);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
-    private static string Greeting(World world)
+    private static string GetLoginRole(World world)
     {
         var client = world.Login();
-        var told = client.Parameters[TargetRole.Recovery];
-        client.Leave();
+        var reported = client.Parameters[TargetRole.InHotStandby];
+        client.Terminate();
         world.Run();
-        return told;
+        return reported;
     }
 
     private static TargetSet Targets(World world) =>
-        world.Pooler.Host.Catalog.Databases.Single(database => database.Name == "app").Targets!;
+        world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
-    private static IReadOnlyList<Member> Members(World world) => Targets(world).Members;
+    private static IReadOnlyList<TargetState> GetTargetStates(World world) => Targets(world).Members;
 
     /// <summary>A primary on timeline 1, and a standby.</summary>
     private static World StartTwo(out ScriptedDatabase other)
     {
-        var world = Start(Two, out other);
+        var world = Start(TwoHosts, out other);
         SetRole(world.Database, isStandby: false);
         world.Database.Schema.Timeline = 1;
         SetRole(other, isStandby: true);
@@ -294,7 +296,7 @@ public sealed class FailoverTests
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.Defaults[TargetRole.Recovery] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
         database.Defaults[TargetRole.ReadOnlyDefault] = "off";
     }
 }

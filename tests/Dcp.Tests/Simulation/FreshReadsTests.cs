@@ -1,6 +1,6 @@
 using Dcp.Server.Pools;
 using Dcp.Wire;
-using static Dcp.Tests.Simulation.ReadsWorld;
+using static Dcp.Tests.Simulation.ReadRoutingWorld;
 
 namespace Dcp.Tests.Simulation;
 
@@ -14,14 +14,14 @@ public sealed class FreshReadsTests
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        Reach(world.Database, 200);
-        client.Query(Read);
+        AdvanceWal(world.Database, 200);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.005);
-        Assert.Equal(0, client.Answers);
-        Reach(standby, 200);
+        Assert.Equal(0, client.ResponseCount);
+        AdvanceWal(standby, 200);
         world.AdvanceSeconds(0.003);
-        Assert.Null(client.Take().Error);
-        Assert.Equal((0, 1), Count(world, standby, "values"));
+        Assert.Null(client.ReadResponse().Error);
+        Assert.Equal((0, 1), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -33,20 +33,20 @@ public sealed class FreshReadsTests
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        world.Database.Schema.Log = new(false, 300, 1)
+        world.Database.Schema.Wal = new(false, 300, 1)
         {
-            Flushed = 200,
+            FlushedLsn = 200,
             Snapshot = new(100, 102, 1),
-            Commits = 1,
+            CommitsHash = 1,
         };
-        standby.Schema.Log = new(true, 200, 1)
+        standby.Schema.Wal = new(true, 200, 1)
         {
             Snapshot = new(100, hasCommit ? 102 : 100, 0),
-            Commits = hasCommit ? 1 : 0,
+            CommitsHash = hasCommit ? 1 : 0,
         };
 
-        Assert.Null(Wait(world, client, Read).Error);
-        Assert.Equal(hasCommit ? (0, 1) : (1, 0), Count(world, standby, "values"));
+        Assert.Null(ExecuteAndWait(world, client, ReadSql).Error);
+        Assert.Equal(hasCommit ? (0, 1) : (1, 0), CountExecuted(world, standby, "values"));
         Assert.Single(world.Database.Queries, sql => sql.Contains("txid_status", StringComparison.Ordinal));
         world.AssertClean();
     }
@@ -56,43 +56,43 @@ public sealed class FreshReadsTests
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        Reach(world.Database, 200);
-        Assert.Null(Wait(world, client, Read).Error);
-        Assert.Null(client.Ask(Read).Error);
+        AdvanceWal(world.Database, 200);
+        Assert.Null(ExecuteAndWait(world, client, ReadSql).Error);
+        Assert.Null(client.Execute(ReadSql).Error);
         world.AdvanceSeconds(0.4);
-        Reach(standby, 200);
+        AdvanceWal(standby, 200);
         world.AdvanceSeconds(0.1);
-        Assert.Null(client.Ask(Read).Error);
-        Assert.Equal((2, 1), Count(world, standby, "values"));
+        Assert.Null(client.Execute(ReadSql).Error);
+        Assert.Equal((2, 1), CountExecuted(world, standby, "values"));
 
         // The next commit will be as slow, and so would each statement of a transaction.
-        Assert.Null(client.Ask("begin read only").Error);
-        Assert.Null(client.Ask("commit").Error);
-        Reach(world.Database, 300);
-        Assert.Null(client.Ask(Read).Error);
-        Assert.Equal((3, 1), Count(world, standby, "values"));
-        Assert.Equal((1, 0), Count(world, standby, "begin"));
+        Assert.Null(client.Execute("begin read only").Error);
+        Assert.Null(client.Execute("commit").Error);
+        AdvanceWal(world.Database, 300);
+        Assert.Null(client.Execute(ReadSql).Error);
+        Assert.Equal((3, 1), CountExecuted(world, standby, "values"));
+        Assert.Equal((1, 0), CountExecuted(world, standby, "begin"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Reads_that_arrive_together_share_one_question()
+    public async Task Reads_that_arrive_together_share_one_probe()
     {
         await using var world = Start("statement", out var standby);
         var clients = Enumerable.Range(0, 20).Select(_ => Login(world)).ToArray();
-        Assert.All(clients, client => Assert.Null(client.Ask(Read).Error));
-        var before = world.Database.Schema.Positions;
+        Assert.All(clients, client => Assert.Null(client.Execute(ReadSql).Error));
+        var before = world.Database.Schema.WalPollCount;
         foreach (var client in clients)
-            client.Query(Read);
+            client.SendQuery(ReadSql);
         world.Run();
-        Assert.All(clients, client => Assert.Null(client.Take().Error));
-        Assert.InRange(world.Database.Schema.Positions - before, 1, 2);
-        Assert.Equal((0, 40), Count(world, standby, "values"));
+        Assert.All(clients, client => Assert.Null(client.ReadResponse().Error));
+        Assert.InRange(world.Database.Schema.WalPollCount - before, 1, 2);
+        Assert.Equal((0, 40), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Entries_with_the_same_hosts_share_one_watch_which_is_quiet_without_reads()
+    public async Task Entries_with_the_same_hosts_share_one_lag_monitor_which_is_idle_without_reads()
     {
         await using var world = Start("statement", out var standby);
         var entries = Enumerable.Range(0, 20).Select(number => $"d{number} = {Hosts} reads=statement");
@@ -100,20 +100,20 @@ public sealed class FreshReadsTests
         var clients = Enumerable.Range(0, 20).Select(number => world.Login(database: $"d{number}")).ToArray();
         world.AdvanceSeconds(1);
         Assert.Single(standby.Backends);
-        Assert.InRange(PositionsIn(1), 9, 11);
+        Assert.InRange(CountWalPolls(1), 9, 11);
         world.AdvanceSeconds(2);
-        Assert.Equal(0, PositionsIn(60));
+        Assert.Equal(0, CountWalPolls(60));
 
-        Reach(world.Database, 200);
-        Assert.Null(Wait(world, clients[7], Read).Error);
-        Assert.Equal((1, 0), Count(world, standby, "values"));
+        AdvanceWal(world.Database, 200);
+        Assert.Null(ExecuteAndWait(world, clients[7], ReadSql).Error);
+        Assert.Equal((1, 0), CountExecuted(world, standby, "values"));
         world.AssertClean();
 
-        int PositionsIn(double seconds)
+        int CountWalPolls(double seconds)
         {
-            var before = world.Database.Schema.Positions;
+            var before = world.Database.Schema.WalPollCount;
             world.AdvanceSeconds(seconds);
-            return world.Database.Schema.Positions - before;
+            return world.Database.Schema.WalPollCount - before;
         }
     }
 
@@ -122,25 +122,25 @@ public sealed class FreshReadsTests
     {
         await using var world = Start("declared", out var standby);
         var (client, repeatable) = (Login(world), Login(world));
-        Assert.Null(client.Ask("begin read only").Error);
-        Assert.Null(repeatable.Ask("begin isolation level repeatable read read only").Error);
-        Assert.All([client, repeatable], one => Assert.Null(one.Ask(Read).Error));
-        Reach(world.Database, 200);
-        Assert.Null(repeatable.Ask(Read).Error);
-        client.Query(Read);
+        Assert.Null(client.Execute("begin read only").Error);
+        Assert.Null(repeatable.Execute("begin isolation level repeatable read read only").Error);
+        Assert.All([client, repeatable], one => Assert.Null(one.Execute(ReadSql).Error));
+        AdvanceWal(world.Database, 200);
+        Assert.Null(repeatable.Execute(ReadSql).Error);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.3);
-        Assert.Equal(0, client.Answers);
-        Reach(standby, 200);
+        Assert.Equal(0, client.ResponseCount);
+        AdvanceWal(standby, 200);
         world.AdvanceSeconds(0.1);
-        Assert.Null(client.Take().Error);
+        Assert.Null(client.ReadResponse().Error);
 
         // It cannot move, so after max_lag it gets what the standby has.
-        Reach(world.Database, 300);
-        client.Query(Read);
+        AdvanceWal(world.Database, 300);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(1.2);
-        Assert.Null(client.Take().Error);
-        Assert.All([client, repeatable], one => Assert.Equal("COMMIT", one.Ask("commit").Tag));
-        Assert.Equal((0, 5), Count(world, standby, "values"));
+        Assert.Null(client.ReadResponse().Error);
+        Assert.All([client, repeatable], one => Assert.Equal("COMMIT", one.Execute("commit").Tag));
+        Assert.Equal((0, 5), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -149,14 +149,14 @@ public sealed class FreshReadsTests
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
-        Assert.Null(client.Ask("begin read only").Error);
-        Assert.Null(client.Ask(Read).Error);
-        Reach(world.Database, 200);
-        standby.Schema.Log = standby.Schema.Log!.Value with { MayBeHeldUp = true };
-        client.Query(Read);
+        Assert.Null(client.Execute("begin read only").Error);
+        Assert.Null(client.Execute(ReadSql).Error);
+        AdvanceWal(world.Database, 200);
+        standby.Schema.Wal = standby.Schema.Wal!.Value with { MayBeBlocked = true };
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.03);
-        Assert.Null(client.Take().Error);
-        Assert.Null(client.Ask("commit").Error);
+        Assert.Null(client.ReadResponse().Error);
+        Assert.Null(client.Execute("commit").Error);
         world.AssertClean();
     }
 
@@ -168,17 +168,17 @@ public sealed class FreshReadsTests
         await using var world = Start("statement reads_wait=500ms", out var standby);
         var client = Login(world);
         if (isInTransaction)
-            Assert.Null(client.Ask("begin read only").Error);
-        Reach(world.Database, 200);
-        client.Query(Read);
+            Assert.Null(client.Execute("begin read only").Error);
+        AdvanceWal(world.Database, 200);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.1);
         world.Cancel(client);
         world.Run();
-        var answer = client.Take();
-        Assert.Equal(SqlState.QueryCanceled, answer.SqlState);
-        Assert.Equal(isInTransaction ? TransactionStatus.Failed : TransactionStatus.Idle, answer.Status);
-        Assert.Equal("ROLLBACK", client.Ask("rollback").Tag);
-        Assert.Equal((0, 0), Count(world, standby, "values"));
+        var response = client.ReadResponse();
+        Assert.Equal(SqlState.QueryCanceled, response.SqlState);
+        Assert.Equal(isInTransaction ? TransactionStatus.Failed : TransactionStatus.Idle, response.Status);
+        Assert.Equal("ROLLBACK", client.Execute("rollback").Tag);
+        Assert.Equal((0, 0), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -187,31 +187,31 @@ public sealed class FreshReadsTests
     {
         await using var world = Start("statement reads_on_primary=0", out _);
         var client = Login(world);
-        Reach(world.Database, 200);
+        AdvanceWal(world.Database, 200);
         world.AdvanceSeconds(1.5);
-        client.Query(Read);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(5);
         Assert.Equal(1, world.Pool().Waiting);
         world.Cancel(client);
         world.Run();
-        Assert.Equal(SqlState.QueryCanceled, client.Take().SqlState);
+        Assert.Equal(SqlState.QueryCanceled, client.ReadResponse().SqlState);
         Assert.Equal(0, world.Pool().Waiting);
-        Assert.Equal("in", client.Ask("echo in").Row);
+        Assert.Equal("in", client.Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("statement", 0)]
     [InlineData(BySession, 1)]
-    public async Task Without_a_primary_only_session_consistency_can_be_proven(string reads, int answers)
+    public async Task Without_a_primary_only_session_consistency_can_be_proven(string reads, int responses)
     {
         await using var world = Start(reads, out _);
         var client = Login(world);
         world.Database.Stop();
         world.AdvanceSeconds(5);
-        client.Query(Read);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.1);
-        Assert.Equal(answers, client.Answers);
+        Assert.Equal(responses, client.ResponseCount);
     }
 
     [Fact]
@@ -219,18 +219,18 @@ public sealed class FreshReadsTests
     {
         await using var world = Start(BySession, out var standby);
         var (writer, named, other) = (Login(world), Login(world), Login(world));
-        Assert.All([writer, named], one => Assert.Null(one.Ask("set dcp.session to 'user-42'").Error));
-        Assert.All([named, other], one => Assert.Null(one.Ask(Read).Error));
+        Assert.All([writer, named], one => Assert.Null(one.Execute("set dcp.session to 'user-42'").Error));
+        Assert.All([named, other], one => Assert.Null(one.Execute(ReadSql).Error));
 
         // The writer keeps its server, so its lease does not end with the write.
-        Assert.Null(writer.Ask("create temp table t").Error);
+        Assert.Null(writer.Execute("create temp table t").Error);
         world.AdvanceSeconds(0.3);
-        Assert.Null(writer.Ask("update a 0").Error);
-        Reach(world.Database, 200);
-        Assert.Null(other.Ask(Read).Error);
-        Assert.Equal((0, 3), Count(world, standby, "values"));
-        Assert.Null(Wait(world, named, Read).Error);
-        Assert.Equal((1, 3), Count(world, standby, "values"));
+        Assert.Null(writer.Execute("update a 0").Error);
+        AdvanceWal(world.Database, 200);
+        Assert.Null(other.Execute(ReadSql).Error);
+        Assert.Equal((0, 3), CountExecuted(world, standby, "values"));
+        Assert.Null(ExecuteAndWait(world, named, ReadSql).Error);
+        Assert.Equal((1, 3), CountExecuted(world, standby, "values"));
     }
 
     [Fact]
@@ -238,12 +238,12 @@ public sealed class FreshReadsTests
     {
         await using var world = Start(BySession, out var standby);
         var client = Login(world);
-        Assert.Null(client.Ask(Read).Error);
+        Assert.Null(client.Execute(ReadSql).Error);
         world.AdvanceSeconds(10);
-        Reach(world.Database, 200);
+        AdvanceWal(world.Database, 200);
         world.AdvanceSeconds(60);
-        Assert.Null(Wait(world, client, Read).Error);
-        Assert.Equal((1, 1), Count(world, standby, "values"));
+        Assert.Null(ExecuteAndWait(world, client, ReadSql).Error);
+        Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -252,20 +252,20 @@ public sealed class FreshReadsTests
     {
         await using var world = Start(BySession, out var standby);
         var client = world.Login();
-        Assert.Null(client.Ask("echo ready").Error);
-        client.Query(Read);
+        Assert.Null(client.Execute("echo ready").Error);
+        client.SendQuery(ReadSql);
         for (ulong i = 100; i < 400; i++)
         {
-            Reach(world.Database, i + 10);
-            Reach(standby, i);
+            AdvanceWal(world.Database, i + 10);
+            AdvanceWal(standby, i);
             world.AdvanceSeconds(0.01);
-            if (client.Answers == 0)
+            if (client.ResponseCount == 0)
                 continue;
-            Assert.Null(client.Take().Error);
-            client.Query(Read);
+            Assert.Null(client.ReadResponse().Error);
+            client.SendQuery(ReadSql);
         }
 
-        Assert.InRange(Places(world, ReadPlace.Standby), 170, 200);
+        Assert.InRange(CountRoutes(world, RouteReason.Standby), 170, 200);
         world.AssertClean();
     }
 }

@@ -15,10 +15,10 @@ public sealed class HbaTests : IDisposable
     [InlineData("host all bob all trust", "28000", "no authentication method is found")]
     [InlineData("host all alice all reject\nhost all all all trust", "28000", "login rejected")]
     [InlineData("hostssl all all all trust", "28000", "no authentication method is found")]
-    public async Task A_rule_decides(string rules, string? sqlState, string? message)
+    public async Task The_matching_rule_decides_the_login(string rules, string? sqlState, string? message)
     {
         await using var world = World.Start(Settings(rules));
-        var client = world.Join();
+        var client = world.BeginLogin();
 
         Assert.Equal((sqlState, message), (client.Fatal?.SqlState, client.Fatal?.Message));
         world.AssertClean();
@@ -33,13 +33,13 @@ public sealed class HbaTests : IDisposable
         _folder.Write("hba.conf", "host all all all reject");
 
         Assert.Null(world.Reload(new WorldOptions { Settings = settings }));
-        Assert.Equal("login rejected", world.Join().Fatal?.Message);
-        Assert.Equal("still", before.Ask("echo still").Row);
+        Assert.Equal("login rejected", world.BeginLogin().Fatal?.Message);
+        Assert.Equal("still", before.Execute("echo still").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Wrong_passwords_are_answered_ever_more_slowly()
+    public async Task Each_wrong_password_is_delayed_longer()
     {
         await using var world = World.Start("auth_type = md5");
         for (var i = 0; i < 2; i++)
@@ -53,7 +53,7 @@ public sealed class HbaTests : IDisposable
             Assert.Equal("28P01", guesser.Fatal?.SqlState);
         }
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 

@@ -20,7 +20,7 @@ public sealed class HostLimitTests
         Assert.Equal((5, 5), (Count(world, "app"), Count(world, "other")));
 
         foreach (var client in others)
-            client.Leave();
+            client.Terminate();
         world.AdvanceSeconds(1);
         Work(world, burst);
         Assert.Equal(8, Count(world, "app"));
@@ -33,19 +33,19 @@ public sealed class HostLimitTests
         await using var world = World.Start($"{Settings}\npool_mode = session");
         SimClient[] sessions = [.. Enumerable.Range(0, 8).Select(_ => world.Login())];
         foreach (var session in sessions)
-            Assert.Equal("kept", session.Ask("echo kept").Row);
+            Assert.Equal("kept", session.Execute("echo kept").Row);
         var late = world.Login();
-        late.Query("echo late");
+        late.SendQuery("echo late");
         world.AdvanceSeconds(5);
-        Assert.Equal(0, late.Answers);
+        Assert.Equal(0, late.ResponseCount);
 
         var (one, two) = (world.Login(database: "other"), world.Login(database: "other"));
-        Assert.Equal("one", one.Ask("echo one").Row);
-        Assert.Equal("two", two.Ask("echo two").Row);
+        Assert.Equal("one", one.Execute("echo one").Row);
+        Assert.Equal("two", two.Execute("echo two").Row);
         Assert.All(sessions, session => Assert.False(session.IsClosed));
-        sessions[0].Leave();
+        sessions[0].Terminate();
         world.AdvanceSeconds(1);
-        Assert.Equal("late", late.Take().Row);
+        Assert.Equal("late", late.ReadResponse().Row);
         AssertClean(world);
     }
 
@@ -66,7 +66,7 @@ public sealed class HostLimitTests
     }
 
     [Fact]
-    public async Task A_pool_that_steers_its_size_stays_within_the_limit()
+    public async Task An_automatically_sized_pool_stays_within_the_limit()
     {
         await using var world = World.Start(
             "max_host_connections = 10\ndefault_pool_size = auto\nauto_pool_size_max = 50"
@@ -85,7 +85,7 @@ public sealed class HostLimitTests
     {
         SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => world.Login(database: database))];
         foreach (var client in clients)
-            client.Query("sleep 100");
+            client.SendQuery("sleep 100");
         return clients;
     }
 
@@ -95,10 +95,10 @@ public sealed class HostLimitTests
         var before = world.Database.Backends.Count;
         for (var i = 0; i < 200; i++)
         {
-            foreach (var client in clients.Where(client => client.Answers > 0))
+            foreach (var client in clients.Where(client => client.ResponseCount > 0))
             {
-                Assert.Null(client.Take().Error);
-                client.Query("sleep 100");
+                Assert.Null(client.ReadResponse().Error);
+                client.SendQuery("sleep 100");
             }
 
             world.AdvanceSeconds(0.05);
@@ -112,7 +112,7 @@ public sealed class HostLimitTests
     private static void AssertClean(World world)
     {
         world.AssertClean();
-        Assert.All(world.Pooler.Host.Catalog.Hosts.All, host => Assert.Equal(0, host.Budget.Taken));
-        Assert.All(world.Pooler.Host.Catalog.Databases, database => Assert.Equal(0, database.Places));
+        Assert.All(world.Pooler.Host.Registry.HostLimits.All, host => Assert.Equal(0, host.Total.Count));
+        Assert.All(world.Pooler.Host.Registry.Databases, database => Assert.Equal(0, database.HostSlotCount));
     }
 }

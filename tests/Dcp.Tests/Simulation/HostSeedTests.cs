@@ -17,7 +17,7 @@ public sealed class HostSeedTests
     [InlineData(3, "random")]
     [InlineData(4, "first")]
     [InlineData(5, "disable")]
-    public async Task Whatever_happens_to_the_hosts_every_client_is_served_or_told(int seed, string policy)
+    public async Task Whatever_happens_to_the_hosts_every_client_gets_a_result_or_an_error(int seed, string policy)
     {
         await using var world = World.Start(
             new WorldOptions
@@ -39,7 +39,7 @@ public sealed class HostSeedTests
         List<SimClient> clients = [];
         for (var step = 0; step < Steps; step++)
         {
-            Act(world, hosts[random.Next(2)], clients, random);
+            RunRandomStep(world, hosts[random.Next(2)], clients, random);
             if (random.Next(3) == 0)
                 world.AdvanceSeconds(random.NextDouble() * 2);
             else
@@ -55,30 +55,30 @@ public sealed class HostSeedTests
         }
 
         world.AdvanceSeconds(60);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
         Assert.All(
-            world.Pooler.Host.Catalog.Databases.SelectMany(database => database.Targets?.Members ?? []),
-            member => Assert.Equal(0, member.Active)
+            world.Pooler.Host.Registry.Databases.SelectMany(database => database.Targets?.Members ?? []),
+            target => Assert.Equal(0, target.ActiveCount)
         );
     }
 
-    private static void Act(World world, ScriptedDatabase host, List<SimClient> clients, System.Random random)
+    private static void RunRandomStep(World world, ScriptedDatabase host, List<SimClient> clients, System.Random random)
     {
         switch (random.Next(10))
         {
             case 0 or 1 or 2 when clients.Count < 20:
-                clients.Add(world.Join());
+                clients.Add(world.BeginLogin());
                 break;
             case 3 or 4 or 5 when clients.Count > 0:
                 var client = clients[random.Next(clients.Count)];
                 if (client is { IsReady: true, IsClosed: false })
-                    client.Query($"sleep {random.Next(1, 500)}");
+                    client.SendQuery($"sleep {random.Next(1, 500)}");
                 break;
             case 6 when clients.Count > 0:
-                var leaving = clients[random.Next(clients.Count)];
-                clients.Remove(leaving);
-                leaving.Leave();
+                var departing = clients[random.Next(clients.Count)];
+                clients.Remove(departing);
+                departing.Terminate();
                 break;
             case 7 when host.IsListening:
                 host.Stop();

@@ -10,14 +10,14 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class HostTests
 {
-    private const string Two = "host=10.0.0.1,10.0.0.2";
+    private const string TwoHosts = "host=10.0.0.1,10.0.0.2";
 
     [Fact]
-    public async Task One_dead_host_of_two_costs_no_client_an_error()
+    public async Task One_dead_host_of_two_causes_no_client_error()
     {
-        await using var world = Start(Two, out _, second: false);
+        await using var world = Start(TwoHosts, out _, second: false);
         for (var i = 0; i < 10; i++)
-            Assert.Equal("in", world.Login().Ask("echo in").Row);
+            Assert.Equal("in", world.Login().Execute("echo in").Row);
 
         world.AssertClean();
     }
@@ -29,8 +29,8 @@ public sealed class HostTests
     [InlineData("disable", 8, 0)]
     public async Task Servers_are_spread_as_the_policy_says(string policy, int first, int second)
     {
-        await using var world = Start($"{Two} load_balance_hosts={policy}", out var other);
-        world.Use(8);
+        await using var world = Start($"{TwoHosts} load_balance_hosts={policy}", out var other);
+        world.OccupyServers(8);
 
         Assert.Equal((first, second), (world.Database.Backends.Count, other.Backends.Count));
         world.AssertClean();
@@ -39,33 +39,33 @@ public sealed class HostTests
     [Fact]
     public async Task A_host_that_its_checks_find_down_loses_its_idle_servers_and_gets_no_new_ones()
     {
-        await using var world = Start($"{Two} check=tcp inter=1s fall=2", out var other);
-        world.Use(8);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=2", out var other);
+        world.OccupyServers(8);
         other.StopListening();
         world.AdvanceSeconds(5);
         Assert.Equal((4, 0), (world.Database.Backends.Count, other.Backends.Count));
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is DOWN"));
 
-        world.Use(8);
+        world.OccupyServers(8);
         Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_in_use_is_left_to_its_client_unless_it_shall_be_cut()
+    public async Task A_server_in_use_stays_with_its_client_without_on_marked_down()
     {
         await using var world = Start(
             "host=10.0.0.2,10.0.0.1 load_balance_hosts=first check=tcp inter=1s fall=2",
             out var other
         );
         var client = world.Login();
-        Assert.Null(client.Ask("begin").Error);
+        Assert.Null(client.Execute("begin").Error);
         other.StopListening();
         world.AdvanceSeconds(5);
-        Assert.Equal("in", client.Ask("echo in").Row);
-        Assert.Null(client.Ask("commit").Error);
+        Assert.Equal("in", client.Execute("echo in").Row);
+        Assert.Null(client.Execute("commit").Error);
         Assert.Empty(other.Backends);
-        Assert.Equal("in", client.Ask("echo in").Row);
+        Assert.Equal("in", client.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -77,23 +77,23 @@ public sealed class HostTests
             out var other
         );
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
         other.StopListening();
         world.AdvanceSeconds(5);
 
         Assert.Empty(other.Backends);
-        Assert.True(client.IsClosed || client.Answers > 0);
+        Assert.True(client.IsClosed || client.ResponseCount > 0);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_host_that_comes_back_gets_its_share_of_the_servers_that_there_are()
     {
-        await using var world = Start($"{Two} check=tcp inter=1s fall=1 rise=1", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1", out var other);
         other.StopListening();
         world.AdvanceSeconds(3);
-        world.Use(8);
+        world.OccupyServers(8);
         Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
 
         other.Start();
@@ -106,18 +106,18 @@ public sealed class HostTests
     }
 
     [Fact]
-    public async Task Of_servers_that_stay_in_use_no_more_are_moved_than_have_to_be()
+    public async Task No_more_busy_servers_are_moved_than_necessary()
     {
-        await using var world = Start($"{Two} check=tcp inter=1s fall=1 rise=1 pool_mode=session", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1 pool_mode=session", out var other);
         other.StopListening();
         world.AdvanceSeconds(3);
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => world.Login())];
-        Assert.All(clients, client => Assert.Equal("in", client.Ask("echo in").Row));
+        Assert.All(clients, client => Assert.Equal("in", client.Execute("echo in").Row));
         other.Start();
         world.AdvanceSeconds(20);
         Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
         foreach (var client in clients)
-            client.Leave();
+            client.Terminate();
         world.AdvanceSeconds(1);
 
         Assert.Equal(4, world.Database.Backends.Count);
@@ -128,13 +128,13 @@ public sealed class HostTests
     public async Task Without_checks_a_promotion_is_found_within_a_second_however_long_it_took()
     {
         await using var world = Start(
-            $"{Two} target_session_attrs=primary",
+            $"{TwoHosts} target_session_attrs=primary",
             out var other,
             settings: "query_wait_timeout = 0"
         );
         SetRole(world.Database, isStandby: true);
         SetRole(other, isStandby: true);
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(50);
         Assert.False(client.IsReady);
 
@@ -147,10 +147,10 @@ public sealed class HostTests
     [Fact]
     public async Task Slow_start_fills_a_host_gradually()
     {
-        await using var world = Start($"{Two} check=tcp inter=1s fall=1 rise=1 slowstart=60s", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1 slowstart=60s", out var other);
         other.StopListening();
         world.AdvanceSeconds(3);
-        world.Use(8);
+        world.OccupyServers(8);
         other.Start();
         world.AdvanceSeconds(15);
         var early = other.Backends.Count;
@@ -164,11 +164,11 @@ public sealed class HostTests
     [Fact]
     public async Task When_every_host_is_down_clients_wait_and_are_served_as_soon_as_one_is_up()
     {
-        await using var world = Start($"{Two} check=tcp inter=1s fall=1 rise=1", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=1", out var other);
         other.StopListening();
         world.Database.StopListening();
         world.AdvanceSeconds(3);
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(20);
         Assert.False(client.IsReady);
 
@@ -183,12 +183,12 @@ public sealed class HostTests
     {
         await using var world = Start("host=10.0.0.2,10.0.0.1", out var other, settings: "server_connect_timeout = 6");
         other.Behaviour = LoginBehaviour.Silent;
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(3.1);
         Assert.True(client.IsReady);
 
         // From now on the other one comes first.
-        world.Use(3);
+        world.OccupyServers(3);
         world.AssertClean();
     }
 
@@ -200,10 +200,10 @@ public sealed class HostTests
     [InlineData("prefer-standby", false)]
     public async Task Servers_go_to_hosts_of_the_role_that_is_asked_for(string attrs, bool primary)
     {
-        await using var world = Start($"{Two} target_session_attrs={attrs}", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var other);
         SetRole(world.Database, isStandby: true);
         SetRole(other, isStandby: false);
-        world.Use(4);
+        world.OccupyServers(4);
 
         Assert.Equal(primary ? (0, 4) : (4, 0), (world.Database.Backends.Count, other.Backends.Count));
         world.AssertClean();
@@ -212,31 +212,31 @@ public sealed class HostTests
     [Fact]
     public async Task Without_a_standby_prefer_standby_takes_the_primary()
     {
-        await using var world = Start($"{Two} target_session_attrs=prefer-standby", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs=prefer-standby", out var other);
         SetRole(world.Database, isStandby: false);
         other.StopListening();
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_promotion_moves_the_servers_and_costs_a_waiting_client_no_error()
+    public async Task A_promotion_moves_the_servers_and_fails_no_waiting_client()
     {
-        await using var world = Start($"{Two} target_session_attrs=read-write", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs=read-write", out var other);
         SetRole(world.Database, isStandby: false);
         SetRole(other, isStandby: true);
         var client = world.Login();
-        Assert.Equal("1", client.Ask("echo 1").Row);
+        Assert.Equal("1", client.Execute("echo 1").Row);
         world.Database.Stop();
         world.Run();
-        client.Query("echo 2");
+        client.SendQuery("echo 2");
         world.AdvanceSeconds(2);
-        Assert.Equal(0, client.Answers);
+        Assert.Equal(0, client.ResponseCount);
 
         SetRole(other, isStandby: false);
         world.AdvanceSeconds(5);
-        Assert.Equal("2", client.Take().Row);
+        Assert.Equal("2", client.ReadResponse().Row);
         Assert.Single(other.Backends);
         world.AssertClean();
     }
@@ -246,17 +246,19 @@ public sealed class HostTests
     [InlineData("prefer-standby")]
     public async Task A_host_that_says_it_was_promoted_is_no_longer_used_as_a_standby(string attrs)
     {
-        await using var world = Start($"{Two} target_session_attrs={attrs}", out var other);
+        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var other);
         SetRole(world.Database, isStandby: true);
         SetRole(other, isStandby: true);
-        world.Use(4);
+        world.OccupyServers(4);
         SetRole(world.Database, isStandby: false);
         foreach (var backend in world.Database.Backends.ToArray())
-            backend.Say(connection => BackendMessages.WriteParameterStatus(connection, "in_hot_standby", "off"));
+            backend.SendUnsolicited(connection =>
+                BackendMessages.WriteParameterStatus(connection, "in_hot_standby", "off")
+            );
         world.AdvanceSeconds(1);
         Assert.Empty(world.Database.Backends);
 
-        world.Use(4);
+        world.OccupyServers(4);
         Assert.Equal((0, 4), (world.Database.Backends.Count, other.Backends.Count));
         world.AssertClean();
     }
@@ -264,14 +266,14 @@ public sealed class HostTests
     [Fact]
     public async Task Draining_a_host_on_the_console_empties_it()
     {
-        await using var world = Start(Two, out var other);
-        world.Use(8);
-        Targets(world).Set("10.0.0.2", AdminState.Drain, null);
+        await using var world = Start(TwoHosts, out var other);
+        world.OccupyServers(8);
+        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Drain, null);
         world.AdvanceSeconds(1);
         Assert.Equal((4, 0), (world.Database.Backends.Count, other.Backends.Count));
 
-        Targets(world).Set("10.0.0.2", AdminState.Ready, null);
-        world.Use(8);
+        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Ready, null);
+        world.OccupyServers(8);
         world.AdvanceSeconds(10);
         Assert.Equal((4, 4), (world.Database.Backends.Count, other.Backends.Count));
         world.AssertClean();
@@ -283,14 +285,14 @@ public sealed class HostTests
     [InlineData("host=10.0.0.1,10.0.0.2")]
     public async Task Servers_belong_to_their_host_after_a_reload_that_changes_its_check(string entry)
     {
-        await using var world = Start($"{Two} check=tcp inter=1s", out var other);
-        world.Use(8);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s", out var other);
+        world.OccupyServers(8);
         Assert.Null(
             world.Reload(new WorldOptions { Databases = $"app = {entry}", Settings = "default_pool_size = 8" })
         );
-        Assert.Equal([4, 4], Targets(world).Members.Select(member => member.Active));
+        Assert.Equal([4, 4], Targets(world).Members.Select(target => target.ActiveCount));
 
-        Targets(world).Set("10.0.0.2", AdminState.Maint, null);
+        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(1);
         Assert.Empty(other.Backends);
         world.AssertClean();
@@ -299,26 +301,26 @@ public sealed class HostTests
     [Fact]
     public async Task A_host_that_is_down_stays_down_after_a_reload_until_its_new_check_passes()
     {
-        await using var world = Start($"{Two} check=tcp inter=1s fall=1 rise=2", out var other);
+        await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=1 rise=2", out var other);
         other.StopListening();
         world.AdvanceSeconds(3);
         world.Reload(
             new WorldOptions
             {
-                Databases = $"app = {Two} check=tcp inter=500ms fall=1 rise=2",
+                Databases = $"app = {TwoHosts} check=tcp inter=500ms fall=1 rise=2",
                 Settings = "default_pool_size = 8",
             }
         );
-        Assert.Equal([true, false], Targets(world).Members.Select(member => member.IsUp));
+        Assert.Equal([true, false], Targets(world).Members.Select(target => target.IsUp));
 
         other.Start();
         world.AdvanceSeconds(2);
-        Assert.Equal([true, true], Targets(world).Members.Select(member => member.IsUp));
+        Assert.Equal([true, true], Targets(world).Members.Select(target => target.IsUp));
         world.AssertClean();
     }
 
     private static TargetSet Targets(World world) =>
-        world.Pooler.Host.Catalog.Databases.Single(database => database.Name == "app").Targets!;
+        world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
     private static World Start(string entry, out ScriptedDatabase other, bool second = true, string settings = "")
     {
@@ -334,7 +336,7 @@ public sealed class HostTests
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.Defaults[TargetRole.Recovery] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
         database.Defaults[TargetRole.ReadOnlyDefault] = "off";
     }
 }

@@ -7,27 +7,27 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Standbys with lag, for entries with max_lag.</summary>
 public sealed class LagTests
 {
-    private const string Asks = "host=10.0.0.1,10.0.0.2 check_user=alice max_lag=1s";
+    private const string LagEntry = "host=10.0.0.1,10.0.0.2 check_user=alice max_lag=1s";
 
     [Fact]
     public async Task A_standby_that_is_too_far_behind_gets_no_clients_until_it_has_caught_up()
     {
         await using var world = Start("prefer-standby", out var standby);
         Use(world);
-        Assert.Equal((1, 5), Servers(world, standby));
-        Write(world, 200);
+        Assert.Equal((1, 5), CountServers(world, standby));
+        SetWalPosition(world, 200);
         world.AdvanceSeconds(0.9);
         Assert.Equal(0, world.Log.Count("too far behind"));
         world.AdvanceSeconds(0.4);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is too far behind the primary: lag 1."));
         Use(world);
-        Assert.Equal((5, 1), Servers(world, standby));
+        Assert.Equal((5, 1), CountServers(world, standby));
 
-        standby.Schema.Log = new LogPosition(true, 200, 1);
+        standby.Schema.Wal = new WalPosition(true, 200, 1);
         world.AdvanceSeconds(1);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 has caught up"));
         Use(world);
-        Assert.Equal((1, 5), Servers(world, standby));
+        Assert.Equal((1, 5), CountServers(world, standby));
         world.AssertClean();
     }
 
@@ -36,16 +36,16 @@ public sealed class LagTests
     {
         await using var world = Start("standby", out var standby);
         Use(world);
-        Write(world, 200);
+        SetWalPosition(world, 200);
         world.AdvanceSeconds(2);
         var client = world.Login();
-        client.Query("echo in");
+        client.SendQuery("echo in");
         world.AdvanceSeconds(5);
-        Assert.Equal(0, client.Answers);
+        Assert.Equal(0, client.ResponseCount);
         Assert.Equal(1, world.Log.Count("app: every standby is too far behind, 1 client waiting"));
-        standby.Schema.Log = new LogPosition(true, 300, 1);
+        standby.Schema.Wal = new WalPosition(true, 300, 1);
         world.AdvanceSeconds(1);
-        Assert.Equal("in", client.Take().Row);
+        Assert.Equal("in", client.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -55,14 +55,14 @@ public sealed class LagTests
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
         world.AdvanceSeconds(1);
-        world.Database.Schema.Log = new LogPosition(false, 100, 2);
-        standby.Schema.Log = new LogPosition(true, 5000, 1);
+        world.Database.Schema.Wal = new WalPosition(false, 100, 2);
+        standby.Schema.Wal = new WalPosition(true, 5000, 1);
         world.AdvanceSeconds(2);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is too far behind the primary: old timeline"));
-        standby.Schema.Log = new LogPosition(true, 100, 2);
+        standby.Schema.Wal = new WalPosition(true, 100, 2);
         world.AdvanceSeconds(1);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 has caught up"));
-        client.Leave();
+        client.Terminate();
         world.AssertClean();
     }
 
@@ -75,38 +75,38 @@ public sealed class LagTests
         standby.Stall(true);
         world.AdvanceSeconds(2);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is too far behind the primary: lag 1."));
-        Assert.Equal("in", client.Ask("echo in").Row);
+        Assert.Equal("in", client.Execute("echo in").Row);
         standby.Stall(false);
         world.AdvanceSeconds(5);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 has caught up"));
-        client.Leave();
+        client.Terminate();
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_round_that_is_asked_for_when_the_watch_has_ended_opens_no_connection()
+    public async Task A_poll_after_the_monitor_has_stopped_opens_no_connection()
     {
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
         world.AdvanceSeconds(1);
-        var watch = world.Pooler.Host.Catalog.Databases.Single().Targets!.Lag.Watch!;
-        client.Leave();
+        var monitor = world.Pooler.Host.Registry.Databases.Single().Targets!.Lag.Monitor!;
+        client.Terminate();
         world.AdvanceSeconds(10);
-        var before = Servers(world, standby);
+        var before = CountServers(world, standby);
 
-        watch.Use(world.Pools.Reactors[0].Now);
+        monitor.KeepActive(world.Pools.Reactors[0].Now);
         world.Run();
 
-        Assert.Equal(before, Servers(world, standby));
+        Assert.Equal(before, CountServers(world, standby));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Without_clients_nobody_is_asked()
+    public async Task Without_clients_no_host_is_polled()
     {
         await using var world = Start("standby", out var standby);
         world.AdvanceSeconds(10);
-        Assert.Equal((0, 0), Servers(world, standby));
+        Assert.Equal((0, 0), CountServers(world, standby));
         world.AssertClean();
     }
 
@@ -114,10 +114,10 @@ public sealed class LagTests
     public async Task A_standby_whose_lag_is_unknown_gets_no_clients()
     {
         await using var world = Start("prefer-standby", out var standby);
-        standby.Schema.Log = null;
+        standby.Schema.Wal = null;
         Use(world);
         Use(world);
-        Assert.Equal((5, 0), Servers(world, standby));
+        Assert.Equal((5, 0), CountServers(world, standby));
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 does not report its WAL position"));
         world.AssertClean();
     }
@@ -128,17 +128,17 @@ public sealed class LagTests
         await using var world = Start("prefer-standby", out var standby);
         Use(world);
         world.AdvanceSeconds(10);
-        Write(world, 200);
-        var client = world.Join();
+        SetWalPosition(world, 200);
+        var client = world.BeginLogin();
         world.AdvanceSeconds(1.5);
-        Assert.Equal("in", client.Ask("echo in").Row);
+        Assert.Equal("in", client.Execute("echo in").Row);
 
         Assert.Contains(world.Database.Executed, text => text.EndsWith("echo in", StringComparison.Ordinal));
         world.AssertClean();
     }
 
-    private static void Write(World world, ulong position) =>
-        world.Database.Schema.Log = new LogPosition(false, position, 1);
+    private static void SetWalPosition(World world, ulong position) =>
+        world.Database.Schema.Wal = new WalPosition(false, position, 1);
 
     /// <summary>Runs four clients at once. The pool has no servers before.</summary>
     private static void Use(World world)
@@ -146,13 +146,13 @@ public sealed class LagTests
         foreach (var pool in world.Pools.All)
             pool.CloseAll("the test wants new ones");
         world.AdvanceSeconds(1);
-        world.Use(4);
+        world.OccupyServers(4);
     }
 
     /// <summary>
     /// Number of connections to the primary and to the standby, including the one that queries the position.
     /// </summary>
-    private static (int Primary, int Standby) Servers(World world, ScriptedDatabase standby) =>
+    private static (int Primary, int Standby) CountServers(World world, ScriptedDatabase standby) =>
         (world.Database.Backends.Count, standby.Backends.Count);
 
     private static World Start(string attrs, out ScriptedDatabase standby)
@@ -160,7 +160,7 @@ public sealed class LagTests
         var world = World.Start(
             new WorldOptions
             {
-                Databases = $"app = {Asks} target_session_attrs={attrs}",
+                Databases = $"app = {LagEntry} target_session_attrs={attrs}",
                 Settings = "default_pool_size = 8",
             }
         );
@@ -173,8 +173,8 @@ public sealed class LagTests
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.Defaults[TargetRole.Recovery] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
         database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        database.Schema.Log = new LogPosition(isStandby, 100, 1);
+        database.Schema.Wal = new WalPosition(isStandby, 100, 1);
     }
 }

@@ -6,17 +6,17 @@ namespace Dcp.Tests.Simulation;
 public sealed class LimitTests
 {
     [Fact]
-    public async Task Servers_are_closed_at_server_lifetime_when_nobody_uses_them()
+    public async Task Idle_servers_are_closed_at_server_lifetime()
     {
         await using var world = World.Start("server_lifetime = 10\nserver_idle_timeout = 0");
         var client = world.Login();
-        Assert.Equal("young", client.Ask("echo young").Row);
+        Assert.Equal("young", client.Execute("echo young").Row);
         world.AdvanceSeconds(9);
         Assert.Single(world.Pool().Servers);
         world.AdvanceSeconds(2);
 
         Assert.Empty(world.Pool().Servers);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -25,10 +25,10 @@ public sealed class LimitTests
     {
         await using var world = World.Start("server_lifetime = 10\ndefault_pool_size = 1");
         var client = world.Login();
-        client.Ask("begin");
+        client.Execute("begin");
         world.AdvanceSeconds(20);
-        Assert.Equal("still here", client.Ask("echo still here").Row);
-        client.Ask("commit");
+        Assert.Equal("still here", client.Execute("echo still here").Row);
+        client.Execute("commit");
 
         Assert.Empty(world.Pool().Servers);
         world.AssertClean();
@@ -39,11 +39,11 @@ public sealed class LimitTests
     {
         await using var world = World.Start("server_lifetime = 0\ndefault_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Query("pid");
-        two.Query("pid");
+        one.SendQuery("pid");
+        two.SendQuery("pid");
         world.Run();
 
-        Assert.NotEqual(one.Take().Row, two.Take().Row);
+        Assert.NotEqual(one.ReadResponse().Row, two.ReadResponse().Row);
         world.Run();
         Assert.Empty(world.Pool().Servers);
         world.AssertClean();
@@ -55,7 +55,7 @@ public sealed class LimitTests
         await using var world = World.Start("server_lifetime = 100\nserver_idle_timeout = 0\ndefault_pool_size = 10");
         SimClient[] clients = [.. Enumerable.Range(0, 10).Select(_ => world.Login())];
         foreach (var client in clients)
-            client.Query("sleep 10");
+            client.SendQuery("sleep 10");
         world.AdvanceSeconds(99);
         Assert.Equal(10, world.Pool().Used);
         world.AdvanceSeconds(25);
@@ -69,14 +69,14 @@ public sealed class LimitTests
     {
         await using var world = World.Start("server_idle_timeout = 5\ndefault_pool_size = 2");
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 10");
-        two.Query("sleep 10");
+        one.SendQuery("sleep 10");
+        two.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
         Assert.Equal(2, world.Pool().Idle);
         for (var i = 0; i < 8; i++)
         {
             world.AdvanceSeconds(1);
-            one.Ask("echo busy");
+            one.Execute("echo busy");
         }
 
         Assert.Single(world.Pool().Servers);
@@ -96,7 +96,7 @@ public sealed class LimitTests
         world.AdvanceSeconds(1);
         Assert.Equal(3, world.Pool().Servers.Count);
 
-        client.Leave();
+        client.Terminate();
         world.AdvanceSeconds(60);
 
         Assert.Empty(world.Pool().Servers);
@@ -113,57 +113,57 @@ public sealed class LimitTests
 
         Assert.Equal(2, world.Database.Backends.Count);
         Assert.All(world.Database.Backends, backend => Assert.Equal("bob", backend.UserName));
-        Assert.Equal("well", world.Login().Ask("echo well").Row);
+        Assert.Equal("well", world.Login().Execute("echo well").Row);
     }
 
     [Fact]
-    public async Task The_reserve_is_used_when_somebody_has_waited_for_long_and_closed_afterwards()
+    public async Task The_reserve_is_used_after_a_long_wait_and_closed_afterwards()
     {
         await using var world = World.Start("default_pool_size = 1\nreserve_pool_size = 1\nreserve_pool_timeout = 3");
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
-        one.Query("sleep 20000");
+        one.SendQuery("sleep 20000");
         world.Run();
-        two.Query("sleep 20000");
-        three.Query("echo three");
+        two.SendQuery("sleep 20000");
+        three.SendQuery("echo three");
         world.AdvanceSeconds(2.9);
         Assert.Single(world.Pool().Servers);
         world.AdvanceSeconds(0.5);
         Assert.Equal(2, world.Pool().Active);
         world.AdvanceSeconds(10);
-        Assert.Equal(2, world.Database.Peak);
-        Assert.Equal(0, three.Answers);
+        Assert.Equal(2, world.Database.PeakSessions);
+        Assert.Equal(0, three.ResponseCount);
         world.AdvanceSeconds(30);
 
-        Assert.Equal("three", three.Take().Row);
+        Assert.Equal("three", three.ReadResponse().Row);
         Assert.Single(world.Pool().Servers);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Max_db_connections_holds_over_the_pools_of_a_database_and_idle_servers_make_room()
+    public async Task Max_db_connections_applies_across_a_database_s_pools_and_evicts_idle_servers()
     {
         await using var world = World.Start("max_db_connections = 2\ndefault_pool_size = 2");
         SimClient[] alices = [world.Login("alice"), world.Login("alice")];
         foreach (var alice in alices)
-            alice.Query("sleep 10");
+            alice.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
         Assert.Equal(2, world.Pool("app", "alice").Idle);
 
         SimClient[] bobs = [world.Login("bob"), world.Login("bob")];
         foreach (var bob in bobs)
-            bob.Query("sleep 10");
+            bob.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
 
-        Assert.All(bobs, bob => Assert.Equal("slept", bob.Take().Row));
-        Assert.Equal(2, world.Database.Peak);
+        Assert.All(bobs, bob => Assert.Equal("slept", bob.ReadResponse().Row));
+        Assert.Equal(2, world.Database.PeakSessions);
         // A database of its own is not concerned.
-        Assert.Equal("elsewhere", world.Login("alice", "other").Ask("echo elsewhere").Row);
-        Assert.Equal(3, world.Database.Peak);
+        Assert.Equal("elsewhere", world.Login("alice", "other").Execute("echo elsewhere").Row);
+        Assert.Equal(3, world.Database.PeakSessions);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Under_max_db_connections_everybody_is_served_in_the_end()
+    public async Task Under_max_db_connections_every_client_is_eventually_served()
     {
         await using var world = World.Start("max_db_connections = 2\ndefault_pool_size = 2");
         var clients = Enumerable
@@ -177,16 +177,16 @@ public sealed class LimitTests
             )
             .ToArray();
         foreach (var client in clients)
-            client.Query("sleep 100");
+            client.SendQuery("sleep 100");
         world.AdvanceSeconds(30);
 
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
-        Assert.Equal(2, world.Database.Peak);
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
+        Assert.Equal(2, world.Database.PeakSessions);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Max_user_connections_holds_over_the_databases_of_a_user()
+    public async Task Max_user_connections_applies_across_the_databases_of_a_user()
     {
         await using var world = World.Start("max_user_connections = 1");
         var (here, there, bob) = (
@@ -194,16 +194,16 @@ public sealed class LimitTests
             world.Login("alice", "other"),
             world.Login("bob", "app")
         );
-        bob.Ask("echo bob");
-        here.Query("sleep 100");
+        bob.Execute("echo bob");
+        here.SendQuery("sleep 100");
         world.Run();
-        there.Query("echo there");
+        there.SendQuery("echo there");
         world.Run();
-        Assert.Equal(0, there.Answers);
+        Assert.Equal(0, there.ResponseCount);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("slept", here.Take().Row);
-        Assert.Equal("there", there.Take().Row);
+        Assert.Equal("slept", here.ReadResponse().Row);
+        Assert.Equal("there", there.ReadResponse().Row);
         Assert.Single(world.Database.Backends, backend => backend.UserName == "alice");
         Assert.Single(world.Database.Backends, backend => backend.UserName == "bob");
         world.AssertClean();
@@ -221,13 +221,13 @@ public sealed class LimitTests
             }
         );
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 100");
-        two.Query("sleep 100");
+        one.SendQuery("sleep 100");
+        two.SendQuery("sleep 100");
         world.AdvanceSeconds(1);
 
-        Assert.Equal(1, world.Database.Peak);
-        Assert.All(world.Pooler.Host.Catalog.Databases, database => Assert.Equal(1, database.Budget.Limit));
-        Assert.All(world.Pooler.Host.Catalog.Accounts, account => Assert.Equal(1, account.Budget.Limit));
+        Assert.Equal(1, world.Database.PeakSessions);
+        Assert.All(world.Pooler.Host.Registry.Databases, database => Assert.Equal(1, database.ServerLimit.Max));
+        Assert.All(world.Pooler.Host.Registry.Accounts, account => Assert.Equal(1, account.ServerLimit.Max));
         world.AssertClean();
     }
 
@@ -236,8 +236,8 @@ public sealed class LimitTests
     {
         await using var world = World.Start("max_db_connections = 1\nmin_pool_size = 1\ndefault_pool_size = 1");
         var (alice, bob) = (world.Login("alice"), world.Login("bob"));
-        alice.Ask("echo alice");
-        bob.Ask("echo bob");
+        alice.Execute("echo alice");
+        bob.Execute("echo bob");
         var before = world.Database.LoginCount;
         world.AdvanceSeconds(60);
 
@@ -246,7 +246,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_limit_that_is_reached_evicts_nobody_who_does_not_count_under_it()
+    public async Task A_limit_only_evicts_servers_that_count_under_it()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -256,17 +256,17 @@ public sealed class LimitTests
             }
         );
         var elsewhere = world.Login("alice", "other");
-        elsewhere.Ask("echo warm");
+        elsewhere.Execute("echo warm");
         var bob = world.Login("bob", "app");
         var alice = world.Login("alice", "app");
-        bob.Query("sleep 5000");
+        bob.SendQuery("sleep 5000");
         world.Run();
-        alice.Query("echo alice");
+        alice.SendQuery("echo alice");
         world.AdvanceSeconds(3);
         Assert.Equal(1, world.Pool("other", "alice").Idle);
         world.AdvanceSeconds(3);
 
-        Assert.Equal("alice", alice.Take().Row);
+        Assert.Equal("alice", alice.ReadResponse().Row);
         Assert.Equal(1, world.Pool("other", "alice").Idle);
         world.AssertClean();
     }
@@ -279,42 +279,42 @@ public sealed class LimitTests
         await using var world = World.Start(
             new WorldOptions { Settings = $"{limit} = 1", Databases = "app = host=10.0.0.1\nother = host=10.0.0.1" }
         );
-        world.Login("alice", "app").Ask("echo warm");
+        world.Login("alice", "app").Execute("echo warm");
 
-        Assert.Equal("well", world.Login(user, to).Ask("echo well").Row);
+        Assert.Equal("well", world.Login(user, to).Execute("echo well").Row);
 
         Assert.Contains(world.Log.Lines, line => line.Contains($"evicted for {limit}", StringComparison.Ordinal));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Max_client_conn_refuses_with_53300_and_lets_in_again_when_somebody_has_left()
+    public async Task Max_client_conn_rejects_with_53300_until_a_client_disconnects()
     {
         await using var world = World.Start("max_client_conn = 2");
-        var (one, _, three) = (world.Login(), world.Login(), world.Join());
+        var (one, _, three) = (world.Login(), world.Login(), world.BeginLogin());
         Assert.Equal(SqlState.TooManyConnections, three.Fatal?.SqlState);
 
-        one.Leave();
+        one.Terminate();
         world.Run();
 
-        Assert.Equal("well", world.Login().Ask("echo well").Row);
+        Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Clients_that_only_claim_to_be_administrators_cannot_take_all_places()
+    public async Task Clients_that_only_claim_to_be_administrators_cannot_take_all_slots()
     {
         await using var world = World.Start("max_client_conn = 1\nauth_type = md5\nadmin_users = alice");
         world.Login("bob");
-        var strangers = Enumerable.Range(0, 30).Select(_ => world.Connect()).ToArray();
-        foreach (var stranger in strangers)
+        var unknownClients = Enumerable.Range(0, 30).Select(_ => world.Connect()).ToArray();
+        foreach (var unknownClient in unknownClients)
         {
             // The password never comes.
-            stranger.SendBytes(Written.Startup("alice", "pgbouncer"));
+            unknownClient.SendBytes(MessageBytes.Startup("alice", "pgbouncer"));
             world.Run();
         }
 
-        Assert.Equal(1 + Dcp.Server.Session.Administrators.MostUnproved, world.Pooler.Host.Clients);
+        Assert.Equal(1 + Dcp.Server.Session.AdminLoginReserve.MaxPendingLogins, world.Pooler.Host.ClientCount);
         world.Login("alice", "pgbouncer");
         world.AssertClean();
     }

@@ -9,7 +9,7 @@ public sealed class LingeringCloseTests
     public async Task A_client_that_is_still_sending_can_finish_before_the_connection_ends()
     {
         await using var world = World.Start();
-        var client = world.Join();
+        var client = world.BeginLogin();
         client.SendBytes(LongParse());
         world.Run();
         Assert.Equal("prepared statement is longer than 16 MB", client.Fatal?.Message);
@@ -28,7 +28,7 @@ public sealed class LingeringCloseTests
     public async Task A_client_that_never_pauses_is_cut_after_a_moment()
     {
         await using var world = World.Start();
-        var client = world.Join();
+        var client = world.BeginLogin();
         client.SendBytes(LongParse());
         for (var i = 0; i < 60 && !client.IsClosed; i++)
         {

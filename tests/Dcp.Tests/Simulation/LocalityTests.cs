@@ -16,7 +16,7 @@ public sealed class LocalityTests
     public async Task Servers_are_on_the_nearest_nodes(string locality, int east, int west)
     {
         await using var world = Start($"{Entry} locality={locality}", out var other);
-        world.Use(8);
+        world.OccupyServers(8);
         world.AdvanceSeconds(10);
 
         Assert.Equal((east, west), (world.Database.Backends.Count, other.Backends.Count));
@@ -24,14 +24,14 @@ public sealed class LocalityTests
     }
 
     [Fact]
-    public async Task Farther_nodes_are_used_while_no_nearer_one_can_be_had_and_left_afterwards()
+    public async Task Farther_nodes_are_only_used_while_no_nearer_one_is_available()
     {
         await using var world = Start($"{Entry} locality=region=west,zone=b", out var other);
-        world.Use(8);
+        world.OccupyServers(8);
         world.AdvanceSeconds(10);
         other.Stop();
         world.AdvanceSeconds(2);
-        world.Use(8);
+        world.OccupyServers(8);
         Assert.Equal((8, 0), (world.Database.Backends.Count, other.Backends.Count));
 
         other.Start();
@@ -44,27 +44,27 @@ public sealed class LocalityTests
     }
 
     [Fact]
-    public async Task Each_node_is_asked_once()
+    public async Task Each_node_s_locality_is_queried_once()
     {
         await using var world = Start($"{Entry} locality=region=west", out var other);
-        world.Use(8);
+        world.OccupyServers(8);
         world.AdvanceSeconds(30);
 
-        Assert.InRange(world.Database.ExecutedOf("SHOW LOCALITY").Count(), 0, 4);
-        Assert.InRange(other.ExecutedOf("SHOW LOCALITY").Count(), 1, 4);
+        Assert.InRange(world.Database.GetExecuted("SHOW LOCALITY").Count(), 0, 4);
+        Assert.InRange(other.GetExecuted("SHOW LOCALITY").Count(), 1, 4);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_node_that_was_too_slow_to_tell_its_locality_is_asked_again()
+    public async Task A_locality_query_that_timed_out_is_retried()
     {
         await using var world = Start($"{Entry} locality=region=west", out var other);
-        other.Unanswered = "SHOW LOCALITY";
-        world.Login().Leave();
-        world.Login().Leave();
+        other.HangOn = "SHOW LOCALITY";
+        world.Login().Terminate();
+        world.Login().Terminate();
         world.AdvanceSeconds(40);
-        other.Unanswered = null;
-        world.Use(8);
+        other.HangOn = null;
+        world.OccupyServers(8);
         world.AdvanceSeconds(10);
 
         Assert.Equal((0, 8), (world.Database.Backends.Count, other.Backends.Count));

@@ -5,10 +5,10 @@ public sealed class ManyDatabasesTests
 {
     [Fact]
     public async Task Twenty_times_the_databases_make_no_more_walks_through_all_pools() =>
-        Assert.Equal(await WalksWithAsync(databases: 3), await WalksWithAsync(databases: 60));
+        Assert.Equal(await CountPoolScansAsync(databases: 3), await CountPoolScansAsync(databases: 60));
 
     /// <summary>From the first login until all databases are given up.</summary>
-    private static async Task<long> WalksWithAsync(int databases)
+    private static async Task<long> CountPoolScansAsync(int databases)
     {
         await using var world = World.Start(
             new WorldOptions
@@ -25,20 +25,20 @@ public sealed class ManyDatabasesTests
         for (var i = 0; i < databases; i++)
         {
             var client = world.Login("alice", $"app{i}");
-            Assert.Equal("well", client.Ask("echo well").Row);
-            client.Leave();
+            Assert.Equal("well", client.Execute("echo well").Row);
+            client.Terminate();
         }
 
-        var catalog = world.Pooler.Host.Catalog;
+        var catalog = world.Pooler.Host.Registry;
         Assert.All(catalog.Databases, database => Assert.Same(database, Assert.Single(database.Pools.All).Database));
         // Most have no server any more, and are no longer looked at when another needs one.
-        Assert.InRange(catalog.Account("alice").InUse.Looks, 0, 30 * databases);
+        Assert.InRange(catalog.GetAccount("alice").ActivePools.VisitCount, 0, 30 * databases);
         world.AdvanceSeconds(80);
         Assert.Empty(catalog.Databases);
-        Assert.Empty(catalog.Account("alice").InUse.Find());
-        var walks = world.Pools.Walks;
+        Assert.Empty(catalog.GetAccount("alice").ActivePools.GetActive());
+        var scans = world.Pools.EnumerationCount;
         Assert.Empty(world.Pools.All);
         world.AssertClean();
-        return walks;
+        return scans;
     }
 }

@@ -30,7 +30,7 @@ internal sealed class NodePair : IAsyncDisposable
         World.AdvanceSeconds(3);
     }
 
-    /// <summary>The answer of a node that is not ready, as CockroachDB writes it.</summary>
+    /// <summary>The response of a node that is not ready, as CockroachDB writes it.</summary>
     internal static string NotReady(string reason) =>
         $$"""
             HTTP/1.1 503 Service Unavailable
@@ -49,20 +49,20 @@ internal sealed class NodePair : IAsyncDisposable
 
     internal ScriptedDatabase Second { get; }
 
-    internal string[] Answers { get; } = [Ok, Ok];
+    internal string[] HealthResponses { get; } = [Ok, Ok];
 
     internal (int First, int Second) Backends => (World.Database.Backends.Count, Second.Backends.Count);
 
-    internal string StatusOf(int index) => Server.Admin.Shows.TargetsShow.Status(Targets.Members[index]);
+    internal string GetStatus(int index) => Server.Admin.Shows.TargetsShow.Status(Targets.Members[index]);
 
     private TargetSet Targets =>
-        World.Pooler.Host.Catalog.Databases.Single(database => database.Name == "app").Targets!;
+        World.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
     /// <summary>The node on which a transaction is open.</summary>
-    internal int Active() =>
+    internal int FindActiveNode() =>
         World.Database.Backends.Any(backend => backend.Status == TransactionStatus.InTransaction) ? 0 : 1;
 
-    internal void Use(int count) => World.Use(count);
+    internal void OccupyServers(int count) => World.OccupyServers(count);
 
     public ValueTask DisposeAsync() => World.DisposeAsync();
 
@@ -74,10 +74,10 @@ internal sealed class NodePair : IAsyncDisposable
                         return;
                     Assert.StartsWith(
                         "GET /health?ready=1 ",
-                        Encoding.ASCII.GetString(server.Take(server.Available)),
+                        Encoding.ASCII.GetString(server.ReadBuffered(server.Available)),
                         StringComparison.Ordinal
                     );
-                    server.Write(Encoding.ASCII.GetBytes(Answers[index]));
+                    server.Write(Encoding.ASCII.GetBytes(HealthResponses[index]));
                     server.Shutdown();
                 });
 }

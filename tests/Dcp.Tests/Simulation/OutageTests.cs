@@ -8,7 +8,7 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class OutageTests
 {
-    private const string Refused = "database \"app\" is not reachable: 10.0.0.1:5432: Connection refused";
+    private const string UnreachableError = "database \"app\" is not reachable: 10.0.0.1:5432: Connection refused";
 
     private static readonly (string, string) s_psql = ("application_name", "psql");
 
@@ -17,13 +17,13 @@ public sealed class OutageTests
     {
         await using var world = World.Start();
         world.Database.Stop();
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(50);
         Assert.False(client.IsClosed || client.IsReady);
 
         world.Database.Start();
         world.AdvanceSeconds(1);
-        Assert.Equal("in", client.Ask("echo in").Row);
+        Assert.Equal("in", client.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -34,39 +34,42 @@ public sealed class OutageTests
         world.Database.Stop();
         for (var i = 0; i < 3; i++)
         {
-            var client = world.Join(parameters: s_psql);
+            var client = world.BeginLogin(parameters: s_psql);
             world.AdvanceSeconds(0.5 + i);
             Assert.Null(client.Fatal?.Detail);
-            Assert.Equal((SqlState.ConnectionFailure, Refused), (client.Fatal?.SqlState, client.Fatal?.Message));
+            Assert.Equal(
+                (SqlState.ConnectionFailure, UnreachableError),
+                (client.Fatal?.SqlState, client.Fatal?.Message)
+            );
             Assert.True(client.IsClosed);
         }
 
-        Assert.Equal(1, world.Log.Count($"Warning {Refused}"));
+        Assert.Equal(1, world.Log.Count($"Warning {UnreachableError}"));
         world.Database.Start();
         world.AdvanceSeconds(1);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal(1, world.Log.Count("Information database \"app\" is reachable again"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_database_that_is_away_for_seconds_costs_new_clients_no_error()
+    public async Task A_database_that_is_away_for_seconds_fails_no_new_client()
     {
         await using var world = World.Start();
         var served = world.Login();
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        var (usual, other) = (world.Join(), world.Join(parameters: [s_psql, ("search_path", "other")]));
-        usual.Query("echo usual");
-        served.Query("echo served");
+        var (baseline, other) = (world.BeginLogin(), world.BeginLogin(parameters: [s_psql, ("search_path", "other")]));
+        baseline.SendQuery("echo usual");
+        served.SendQuery("echo served");
         world.AdvanceSeconds(40);
         Assert.False(other.IsReady);
-        Assert.False(usual.IsClosed || other.IsClosed || served.IsClosed);
+        Assert.False(baseline.IsClosed || other.IsClosed || served.IsClosed);
 
         world.Database.Start();
         world.AdvanceSeconds(1);
         Assert.True(other.IsReady);
-        Assert.Equal(("usual", "served"), (usual.Take().Row, served.Take().Row));
+        Assert.Equal(("usual", "served"), (baseline.ReadResponse().Row, served.ReadResponse().Row));
         world.AssertClean();
     }
 
@@ -77,19 +80,19 @@ public sealed class OutageTests
         var served = world.Login();
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        served.Query("echo served");
+        served.SendQuery("echo served");
         world.AdvanceSeconds(40);
-        var late = world.Join();
+        var late = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal(Refused, late.Fatal?.Message);
+        Assert.Equal(UnreachableError, late.Fatal?.Message);
         Assert.False(served.IsClosed);
 
         world.AdvanceSeconds(10);
-        Assert.Equal(("query_wait_timeout", Refused), (served.Fatal?.Message, served.Fatal?.Detail));
+        Assert.Equal(("query_wait_timeout", UnreachableError), (served.Fatal?.Message, served.Fatal?.Detail));
         world.Database.Start();
-        var first = world.Join();
+        var first = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal("in", first.Ask("echo in").Row);
+        Assert.Equal("in", first.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -103,38 +106,38 @@ public sealed class OutageTests
                 Settings = "client_login_timeout = 20",
             }
         );
-        world.Login().Leave();
+        world.Login().Terminate();
         world.Database.Stop();
         world.AdvanceSeconds(10);
-        var early = world.Join();
-        early.Query("echo early");
+        var early = world.BeginLogin();
+        early.SendQuery("echo early");
         world.AdvanceSeconds(5);
         Assert.False(early.IsClosed);
         world.AdvanceSeconds(10);
 
-        var late = world.Join();
+        var late = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal(Refused, late.Fatal?.Message);
+        Assert.Equal(UnreachableError, late.Fatal?.Message);
         world.Database.Start();
         world.AdvanceSeconds(5);
-        Assert.Equal("early", early.Take().Row);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("early", early.ReadResponse().Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_switchover_costs_new_clients_no_error_though_no_host_has_served_yet()
+    public async Task A_switchover_fails_no_new_client_though_no_host_has_served_yet()
     {
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1,10.0.0.2 target_session_attrs=read-write" }
         );
-        world.Database.Defaults[TargetRole.Recovery] = "on";
+        world.Database.Defaults[TargetRole.InHotStandby] = "on";
         world.Database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        var client = world.Join(parameters: s_psql);
+        var client = world.BeginLogin(parameters: s_psql);
         world.AdvanceSeconds(30);
         Assert.False(client.IsClosed || client.IsReady);
 
-        world.Database.Defaults[TargetRole.Recovery] = "off";
+        world.Database.Defaults[TargetRole.InHotStandby] = "off";
         world.AdvanceSeconds(2);
         Assert.True(client.IsReady);
         world.AssertClean();
@@ -150,12 +153,12 @@ public sealed class OutageTests
                     "app = host=10.0.0.1\nother = host=10.0.0.1 check=query check_user=bob check_query=pid inter=1s",
             }
         );
-        world.Database.Unanswered = "pid";
+        world.Database.HangOn = "pid";
         world.AdvanceSeconds(10);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal((1, 0), (world.Log.Count("\"other\" is not reachable"), world.Log.Count("is reachable again")));
 
-        world.Database.Unanswered = null;
+        world.Database.HangOn = null;
         world.AdvanceSeconds(10);
         Assert.Equal(1, world.Log.Count("\"other\" is reachable again"));
     }
@@ -164,10 +167,10 @@ public sealed class OutageTests
     public async Task Another_address_in_the_file_is_tried_as_if_new()
     {
         await using var world = World.Start();
-        world.Login().Leave();
+        world.Login().Terminate();
         Assert.Null(world.Reload(new WorldOptions { Databases = "app = host=10.0.0.1 port=5999" }));
 
-        var client = world.Join(parameters: s_psql);
+        var client = world.BeginLogin(parameters: s_psql);
         world.AdvanceSeconds(0.5);
         Assert.Equal("database \"app\" is not reachable: 10.0.0.1:5999: Connection refused", client.Fatal?.Message);
         world.AssertClean();

@@ -14,9 +14,9 @@ public sealed class ParameterTests
         var three = world.Login();
         for (var round = 0; round < 3; round++)
         {
-            Assert.Equal(("one", "Europe/Berlin", "\"$user\", public"), Ask(one));
-            Assert.Equal(("two", "UTC", "mine,public"), Ask(two));
-            Assert.Equal(("", "UTC", "\"$user\", public"), Ask(three));
+            Assert.Equal(("one", "Europe/Berlin", "\"$user\", public"), QueryParameters(one));
+            Assert.Equal(("two", "UTC", "mine,public"), QueryParameters(two));
+            Assert.Equal(("", "UTC", "\"$user\", public"), QueryParameters(three));
         }
 
         Assert.Equal(("one", "Europe/Berlin"), (one.Parameters["application_name"], one.Parameters["TimeZone"]));
@@ -34,7 +34,7 @@ public sealed class ParameterTests
         await using var world = World.Start($"pool_mode = {mode}\nmax_prepared_statements = {statements}");
         foreach (var client in (SimClient[])[world.Login(), world.Login("alice", "app", ("application_name", "one"))])
         {
-            Assert.Equal(PeerVersion.Number, client.Parameters["pgbouncer.version"]);
+            Assert.Equal(PgBouncerVersion.Number, client.Parameters["pgbouncer.version"]);
             Assert.Equal(mode, client.Parameters["pgbouncer.pool_mode"]);
             Assert.Equal($"{statements}", client.Parameters["pgbouncer.max_prepared_statements"]);
         }
@@ -47,13 +47,13 @@ public sealed class ParameterTests
     public async Task Parameters_of_a_PgBouncer_behind_dcp_do_not_reach_clients()
     {
         await using var world = World.Start("default_pool_size = 1");
-        world.Database.Facts.Add(("pgbouncer.version", "1.26.0"));
-        world.Database.Facts.Add(("pgbouncer.pool_mode", "statement"));
+        world.Database.ExtraParameters.Add(("pgbouncer.version", "1.26.0"));
+        world.Database.ExtraParameters.Add(("pgbouncer.pool_mode", "statement"));
         var client = world.Login();
         client.Transcript = [];
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
 
-        Assert.Equal(PeerVersion.Number, client.Parameters["pgbouncer.version"]);
+        Assert.Equal(PgBouncerVersion.Number, client.Parameters["pgbouncer.version"]);
         Assert.Equal("transaction", client.Parameters["pgbouncer.pool_mode"]);
         Assert.DoesNotContain(client.Transcript, message => message.Contains("pgbouncer", StringComparison.Ordinal));
         world.AssertClean();
@@ -73,8 +73,8 @@ public sealed class ParameterTests
         await using var world = World.Start($"ignore_startup_parameters = {ignored}");
         var client = world.Login("alice", "app", ("search_path", "mine"), ("extra_float_digits", "3"));
 
-        Assert.Equal(searchPath, client.Ask("show search_path").Row);
-        Assert.Equal("08P01", world.Join("alice", "app", ("statement_timeout", "1")).Fatal?.SqlState);
+        Assert.Equal(searchPath, client.Execute("show search_path").Row);
+        Assert.Equal("08P01", world.BeginLogin("alice", "app", ("statement_timeout", "1")).Fatal?.SqlState);
         world.AssertClean();
     }
 
@@ -83,16 +83,16 @@ public sealed class ParameterTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        Assert.Equal("SET", one.Ask("set TimeZone to Asia/Tokyo").Tag);
-        Assert.Equal("UTC", two.Ask("show TimeZone").Row);
+        Assert.Equal("SET", one.Execute("set TimeZone to Asia/Tokyo").Tag);
+        Assert.Equal("UTC", two.Execute("show TimeZone").Row);
         Assert.Equal("UTC", two.Parameters["TimeZone"]);
-        Assert.Equal("Asia/Tokyo", one.Ask("show TimeZone").Row);
+        Assert.Equal("Asia/Tokyo", one.Execute("show TimeZone").Row);
         Assert.Equal("Asia/Tokyo", one.Parameters["TimeZone"]);
         world.Pools.All.Single().CloseAll("test");
         world.Run();
 
-        Assert.Equal("Asia/Tokyo", one.Ask("show TimeZone").Row);
-        Assert.Equal("UTC", two.Ask("show TimeZone").Row);
+        Assert.Equal("Asia/Tokyo", one.Execute("show TimeZone").Row);
+        Assert.Equal("UTC", two.Execute("show TimeZone").Row);
         world.AssertClean();
     }
 
@@ -101,14 +101,14 @@ public sealed class ParameterTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Ask("begin");
-        one.Ask("set TimeZone to Asia/Tokyo");
-        one.Ask("rollback");
+        one.Execute("begin");
+        one.Execute("set TimeZone to Asia/Tokyo");
+        one.Execute("rollback");
         Assert.Equal("UTC", one.Parameters["TimeZone"]);
-        two.Ask("set TimeZone to Europe/Berlin");
+        two.Execute("set TimeZone to Europe/Berlin");
 
-        Assert.Equal("UTC", one.Ask("show TimeZone").Row);
-        Assert.Equal("Europe/Berlin", two.Ask("show TimeZone").Row);
+        Assert.Equal("UTC", one.Execute("show TimeZone").Row);
+        Assert.Equal("Europe/Berlin", two.Execute("show TimeZone").Row);
         world.AssertClean();
     }
 
@@ -120,12 +120,12 @@ public sealed class ParameterTests
         var nameless = world.Login("alice", "app", ("TimeZone", "Europe/Berlin"));
 
         Assert.Equal("", nameless.Parameters["application_name"]);
-        Assert.Equal("", nameless.Ask("show application_name").Row);
+        Assert.Equal("", nameless.Execute("show application_name").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Wishes_that_a_server_was_asked_for_once_need_no_server_again()
+    public async Task Startup_parameters_that_were_validated_once_need_no_server_again()
     {
         await using var world = World.Start();
         world.Login("alice", "app", ("application_name", "first"), ("DateStyle", "German"));
@@ -141,18 +141,18 @@ public sealed class ParameterTests
     [Theory]
     [InlineData("TimeZone", "nowhere", "22023")]
     [InlineData("no_such_thing", "1", "42704")]
-    public async Task A_wish_that_the_database_refuses_ends_the_login_with_its_sqlstate(
+    public async Task A_startup_parameter_that_the_database_rejects_ends_the_login_with_its_sqlstate(
         string name,
         string value,
         string sqlState
     )
     {
         await using var world = World.Start();
-        var client = world.Join("alice", "app", (name, value));
+        var client = world.BeginLogin("alice", "app", (name, value));
 
         Assert.Equal(sqlState, client.Fatal?.SqlState);
         Assert.True(client.IsClosed);
-        Assert.Equal("well", world.Login().Ask("echo well").Row);
+        Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -162,13 +162,13 @@ public sealed class ParameterTests
     [InlineData("semi;colon")]
     [InlineData("'); drop table students; --")]
     [InlineData("ünïcödé")]
-    public async Task Any_value_is_given_as_it_is(string value)
+    public async Task Any_value_is_restored_unchanged(string value)
     {
         await using var world = World.Start("default_pool_size = 1");
         var one = world.Login("alice", "app", ("application_name", value));
-        world.Login().Ask("echo other");
+        world.Login().Execute("echo other");
 
-        Assert.Equal(value, one.Ask("show application_name").Row);
+        Assert.Equal(value, one.Execute("show application_name").Row);
         Assert.Equal(value, one.Parameters["application_name"]);
         world.AssertClean();
     }
@@ -176,15 +176,15 @@ public sealed class ParameterTests
     [Theory]
     [InlineData("discard all")]
     [InlineData("reset all")]
-    public async Task After_a_client_s_reset_its_startup_wishes_hold_on_every_server_alike(string reset)
+    public async Task After_a_client_s_reset_its_startup_parameters_apply_on_every_server(string reset)
     {
         await using var world = World.Start("default_pool_size = 1");
         var one = world.Login("alice", "app", ("options", "--search_path=mine"));
         var other = world.Login();
-        one.Ask(reset);
-        Assert.Equal("\"$user\", public", other.Ask("show search_path").Row);
+        one.Execute(reset);
+        Assert.Equal("\"$user\", public", other.Execute("show search_path").Row);
 
-        Assert.Equal("mine", one.Ask("show search_path").Row);
+        Assert.Equal("mine", one.Execute("show search_path").Row);
         world.AssertClean();
     }
 
@@ -193,14 +193,14 @@ public sealed class ParameterTests
     {
         await using var world = World.Start("default_pool_size = 3\nserver_round_robin = 1");
         var (one, two) = (world.Login(), world.Login());
-        one.Ask("begin");
+        one.Execute("begin");
         world.Database.Defaults["TimeZone"] = "Asia/Tokyo";
-        Assert.Equal("Asia/Tokyo", two.Ask("show TimeZone").Row);
-        Assert.Equal("UTC", one.Ask("show TimeZone").Row);
-        one.Ask("commit");
+        Assert.Equal("Asia/Tokyo", two.Execute("show TimeZone").Row);
+        Assert.Equal("UTC", one.Execute("show TimeZone").Row);
+        one.Execute("commit");
 
         Assert.All((SimClient[])[one, two, two, one], client =>
-            Assert.Equal("Asia/Tokyo", client.Ask("show TimeZone").Row)
+            Assert.Equal("Asia/Tokyo", client.Execute("show TimeZone").Row)
         );
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
@@ -222,14 +222,14 @@ public sealed class ParameterTests
         world.Database.Defaults[name] = value;
         world.Pools.All.Single().CloseAll("test");
         world.Run();
-        Assert.Equal(expected, one.Ask($"show {name}").Row);
+        Assert.Equal(expected, one.Execute($"show {name}").Row);
         Assert.Equal(expected, one.Parameters[name]);
 
         var two = world.Login();
 
         Assert.Equal(value, two.Parameters[name]);
-        Assert.Equal(value, two.Ask($"show {name}").Row);
-        Assert.Equal(expected, one.Ask($"show {name}").Row);
+        Assert.Equal(value, two.Execute($"show {name}").Row);
+        Assert.Equal(expected, one.Execute($"show {name}").Row);
         world.AssertClean();
     }
 
@@ -247,16 +247,16 @@ public sealed class ParameterTests
 
         Assert.Equal(
             ("pooled", "Asia/Tokyo"),
-            (client.Ask("show application_name").Row, client.Ask("show TimeZone").Row)
+            (client.Execute("show application_name").Row, client.Execute("show TimeZone").Row)
         );
         Assert.Equal("LATIN1", client.Parameters["client_encoding"]);
         world.AssertClean();
     }
 
-    private static (string Name, string Zone, string Path) Ask(SimClient client) =>
+    private static (string Name, string Zone, string Path) QueryParameters(SimClient client) =>
         (
-            client.Ask("show application_name").Row,
-            client.Ask("show TimeZone").Row,
-            client.AskExtended("show search_path").Row
+            client.Execute("show application_name").Row,
+            client.Execute("show TimeZone").Row,
+            client.ExecuteExtended("show search_path").Row
         );
 }

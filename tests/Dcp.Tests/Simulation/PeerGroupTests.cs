@@ -16,18 +16,23 @@ public sealed class PeerGroupTests
         await using Pods pods = new(seed: seed);
         pods.StartListed(1, 2, 3);
         var bystander = Sleep(pods, 2);
-        foreach (var (home, door) in pods.Listed!.SelectMany(_ => pods.Listed!, (home, door) => (home, door)))
+        foreach (
+            var (homePod, entryPod) in pods.Listed!.SelectMany(
+                _ => pods.Listed!,
+                (homePod, entryPod) => (homePod, entryPod)
+            )
+        )
         {
-            var client = pods.At(home).Connect();
+            var client = pods.ConnectingTo(homePod).Connect();
             client.Protocol = protocol;
             client.LogIn("alice", "app", World.Password);
             pods.World.Run();
-            client.Query("sleep 600000");
+            client.SendQuery("sleep 600000");
             pods.World.Run();
-            AssertCanceled(pods, client, door);
+            AssertCanceled(pods, client, entryPod);
         }
 
-        Assert.Equal((0, 9), (bystander.Answers, pods.World.Database.Cancels));
+        Assert.Equal((0, 9), (bystander.ResponseCount, pods.World.Database.Cancels));
         Assert.Equal(0, pods.World.Log.Count("internal error"));
     }
 
@@ -40,11 +45,14 @@ public sealed class PeerGroupTests
         var secret = client.CancelKey.ToArray();
         secret[0]++;
 
-        var canceller = pods.At(2).Connect();
+        var canceller = pods.ConnectingTo(2).Connect();
         canceller.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, secret));
         pods.World.Run();
 
-        Assert.Equal((true, 0, 1), (canceller.IsClosed, client.Answers, pods.World.Log.Count("failed cancel request")));
+        Assert.Equal(
+            (true, 0, 1),
+            (canceller.IsClosed, client.ResponseCount, pods.World.Log.Count("failed cancel request"))
+        );
     }
 
     [Fact]
@@ -55,8 +63,8 @@ public sealed class PeerGroupTests
         pods.World.AdvanceSeconds(1);
         pods.StartListed(2);
 
-        Assert.Empty(pods[1].Host.PeerGroup!.Others);
-        AssertCanceled(pods, Sleep(pods, 2), door: 1);
+        Assert.Empty(pods[1].Host.PeerGroup!.OtherPeers);
+        AssertCanceled(pods, Sleep(pods, 2), entryPod: 1);
     }
 
     [Fact]
@@ -69,25 +77,25 @@ public sealed class PeerGroupTests
         pods.Listed = [1];
         pods.World.AdvanceSeconds(30);
 
-        Assert.Null(pods.At(2).TryConnect());
-        AssertCanceled(pods, client, door: 1);
+        Assert.Null(pods.ConnectingTo(2).TryConnect());
+        AssertCanceled(pods, client, entryPod: 1);
     }
 
     [Fact]
     public async Task A_silent_pod_and_failing_DNS_delay_no_request()
     {
         await using Pods pods = new();
-        pods.World.Network.Swallow(new IPEndPoint(Pods.AddressOf(9), 6433));
+        pods.World.Network.Blackhole(new IPEndPoint(Pods.GetAddress(9), 6433));
         pods.Listed = [9];
         pods.StartListed(1, 2);
         pods.Listed = null;
         pods.World.AdvanceSeconds(100);
 
-        AssertCanceled(pods, Sleep(pods, 2), door: 1);
+        AssertCanceled(pods, Sleep(pods, 2), entryPod: 1);
     }
 
     [Fact]
-    public async Task A_pod_with_another_key_is_refused_and_logged_once()
+    public async Task A_pod_with_another_key_is_rejected_and_logged_once()
     {
         await using Pods pods = new();
         pods.Listed = [2];
@@ -95,11 +103,11 @@ public sealed class PeerGroupTests
         pods.Start(2, key: 'b');
         var client = Sleep(pods, 1);
 
-        pods.At(2).Cancel(client);
-        pods.At(2).Cancel(client);
+        pods.ConnectingTo(2).Cancel(client);
+        pods.ConnectingTo(2).Cancel(client);
         pods.World.Run();
 
-        Assert.Equal((0, 2), (client.Answers, pods.World.Log.Count("failed cancel request")));
+        Assert.Equal((0, 2), (client.ResponseCount, pods.World.Log.Count("failed cancel request")));
         Assert.Equal(1, pods.World.Log.Count("check that all peers have the same peer_key_file"));
     }
 
@@ -111,26 +119,26 @@ public sealed class PeerGroupTests
         pods.StartListed(1);
         pods.Start(2);
         var client = Sleep(pods, 2);
-        IPEndPoint home = new(Pods.AddressOf(2), 6433);
-        var first = MemoryPeer.Connect(pods.World.Network, home);
+        IPEndPoint homePod = new(Pods.GetAddress(2), 6433);
+        var first = MemoryPeer.Connect(pods.World.Network, homePod);
         pods.World.Run();
-        var greeting = first.Take(first.Available);
+        var greeting = first.ReadBuffered(first.Available);
         MemoryPeer? recorder = null;
-        MemoryPeer.Listen(pods.World.Network, new IPEndPoint(Pods.AddressOf(9), 6433), peer =>
+        MemoryPeer.Listen(pods.World.Network, new IPEndPoint(Pods.GetAddress(9), 6433), peer =>
             (recorder = peer).Write(greeting)
         );
-        pods.At(1).Cancel(client);
+        pods.ConnectingTo(1).Cancel(client);
         pods.World.Run();
-        var request = recorder!.Take(recorder.Available);
+        var request = recorder!.ReadBuffered(recorder.Available);
 
-        MemoryPeer.Connect(pods.World.Network, home).Write(request);
+        MemoryPeer.Connect(pods.World.Network, homePod).Write(request);
         pods.World.Run();
-        Assert.Equal((-1, 0), (request.AsSpan().IndexOf(client.CancelKey.Span), client.Answers));
+        Assert.Equal((-1, 0), (request.AsSpan().IndexOf(client.CancelKey.Span), client.ResponseCount));
 
         // On the connection that it was made for, it works.
         first.Write(request);
         pods.World.Run();
-        Assert.Equal(SqlState.QueryCanceled, client.Take().SqlState);
+        Assert.Equal(SqlState.QueryCanceled, client.ReadResponse().SqlState);
     }
 
     [Fact]
@@ -139,13 +147,13 @@ public sealed class PeerGroupTests
         await using Pods pods = new();
         pods.Start(1);
         pods.Start(2);
-        Assert.Equal("peer_dns_name does not list this dcp yet", pods[1].Host.WhyNotReady);
+        Assert.Equal("peer_dns_name does not list this dcp yet", pods[1].Host.NotReadyReason);
 
         pods.Listed = [1];
         pods.World.AdvanceSeconds(3);
-        Assert.Equal((true, false), (pods[1].Host.WhyNotReady is null, pods[2].Host.WhyNotReady is null));
+        Assert.Equal((true, false), (pods[1].Host.NotReadyReason is null, pods[2].Host.NotReadyReason is null));
         pods.World.AdvanceSeconds(28);
-        Assert.Null(pods[2].Host.WhyNotReady);
+        Assert.Null(pods[2].Host.NotReadyReason);
     }
 
     [Fact]
@@ -154,7 +162,7 @@ public sealed class PeerGroupTests
         await using Pods pods = new("max_host_connections = 6\npeer_divide_limit = 1");
         var database = pods.World.Database;
         pods.StartListed(1);
-        pods.At(1).Use(8);
+        pods.ConnectingTo(1).OccupyServers(8);
         Assert.Equal(6, database.Backends.Count);
 
         pods.StartListed(2, 3);
@@ -178,11 +186,11 @@ public sealed class PeerGroupTests
     [InlineData("peer_id = 1", "use only one of the two")]
     [InlineData("peer_divide_limit = 1", "no effect without max_host_connections")]
     [InlineData("peer_divide_limit = 1\npeer_dns_name =", "requires peer_dns_name")]
-    public void A_mistake_in_the_settings_is_reported(string line, string expected)
+    public void An_error_in_the_settings_is_reported(string line, string expected)
     {
         using TempFolder folder = new();
         var (_, problems) = ConfigText.Load(
-            $"[databases]\na = host=x user=u\n[pgbouncer]\n{ConfigText.Quiet}\nlisten_addr = *\npeer_dns_name = dcp\n"
+            $"[databases]\na = host=x user=u\n[pgbouncer]\n{ConfigText.MinimalSettings}\nlisten_addr = *\npeer_dns_name = dcp\n"
                 + $"peer_key_file = {folder.Write("key", new string('a', 64))}\n{line}"
         );
 
@@ -195,17 +203,17 @@ public sealed class PeerGroupTests
 
     private static SimClient Sleep(Pods pods, int pod)
     {
-        var client = pods.At(pod).Login();
-        client.Query("sleep 600000");
+        var client = pods.ConnectingTo(pod).Login();
+        client.SendQuery("sleep 600000");
         pods.World.Run();
         return client;
     }
 
     /// <summary>No time passes, so nothing may wait for a timeout.</summary>
-    private static void AssertCanceled(Pods pods, SimClient client, int door)
+    private static void AssertCanceled(Pods pods, SimClient client, int entryPod)
     {
-        var canceller = pods.At(door).Cancel(client);
+        var canceller = pods.ConnectingTo(entryPod).Cancel(client);
         pods.World.Run();
-        Assert.Equal((SqlState.QueryCanceled, true), (client.Take().SqlState, canceller.IsClosed));
+        Assert.Equal((SqlState.QueryCanceled, true), (client.ReadResponse().SqlState, canceller.IsClosed));
     }
 }

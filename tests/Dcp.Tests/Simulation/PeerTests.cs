@@ -15,14 +15,14 @@ public sealed class PeerTests
         Assert.Equal(515, BinaryPrimitives.ReadUInt16LittleEndian(id.AsSpan(1)));
         for (var hops = 0; hops <= 3; hops++)
         {
-            client.Query("sleep 60000");
+            client.SendQuery("sleep 60000");
             world.Run();
             var secret = client.CancelKey.ToArray();
             Assert.Equal(3, secret[^1] & 3);
             secret[^1] = (byte)((secret[^1] & ~3) | hops);
             world.Connect().Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, secret));
             world.Run();
-            Assert.Equal("57014", client.Take().SqlState);
+            Assert.Equal("57014", client.ReadResponse().SqlState);
         }
 
         world.AssertClean();
@@ -38,18 +38,18 @@ public sealed class PeerTests
             new WorldOptions { Settings = "peer_id = 1", Users = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
         );
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
         var canceller = world.Connect();
         canceller.Send(output => FrontendMessages.WriteCancelRequest(output, 0x0102_0077, [1, 2, 3, (byte)(4 | hops)]));
         world.Run();
 
         Assert.True(canceller.IsClosed);
-        Assert.Equal(0, client.Answers);
+        Assert.Equal(0, client.ResponseCount);
         Assert.Contains(world.Log.Lines, line =>
             line.Contains(isPassedOn ? "successful cancel request" : "failed cancel request", StringComparison.Ordinal)
         );
-        client.Leave();
+        client.Terminate();
         world.AssertClean();
     }
 }

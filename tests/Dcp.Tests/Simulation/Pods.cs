@@ -22,7 +22,7 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
 
     internal Pooler this[int pod] => _poolers[pod];
 
-    internal static IPAddress AddressOf(int pod) => IPAddress.Parse($"10.0.1.{pod}");
+    internal static IPAddress GetAddress(int pod) => IPAddress.Parse($"10.0.1.{pod}");
 
     /// <summary>Starts these pods, and lists them.</summary>
     internal void StartListed(params int[] pods)
@@ -39,7 +39,7 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
             [databases]
             app = host=10.0.0.1
             [pgbouncer]
-            listen_addr = {AddressOf(pod)}
+            listen_addr = {GetAddress(pod)}
             unix_socket_dir =
             auth_type = trust
             auth_file = {_folder.Write("users", $"\"alice\" \"{World.Password}\"")}
@@ -55,15 +55,15 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
         pooler.Peers.Lookup = _ =>
             Listed is null
                 ? Task.FromException<IPAddress[]>(new SocketException((int)SocketError.TryAgain))
-                : Task.FromResult(Array.ConvertAll(Listed, AddressOf));
+                : Task.FromResult(Array.ConvertAll(Listed, GetAddress));
         Assert.True(pooler.StartAsync().IsCompletedSuccessfully);
         World.Run();
     }
 
     /// <summary>The world, whose next clients connect to this pod.</summary>
-    internal World At(int pod)
+    internal World ConnectingTo(int pod)
     {
-        World.Front = new IPEndPoint(AddressOf(pod), 6432);
+        World.PoolerEndPoint = new IPEndPoint(GetAddress(pod), 6432);
         return World;
     }
 

@@ -9,16 +9,16 @@ public sealed class PoolModeTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        Assert.Equal(TransactionStatus.InTransaction, one.Ask("begin").Status);
-        other.Query("echo other");
+        Assert.Equal(TransactionStatus.InTransaction, one.Execute("begin").Status);
+        other.SendQuery("echo other");
         world.AdvanceSeconds(60);
-        Assert.Equal(0, other.Answers);
-        Assert.Equal("mine", one.Ask("echo mine").Row);
-        Assert.Equal(0, other.Answers);
+        Assert.Equal(0, other.ResponseCount);
+        Assert.Equal("mine", one.Execute("echo mine").Row);
+        Assert.Equal(0, other.ResponseCount);
 
-        Assert.Equal("COMMIT", one.Ask("commit").Tag);
+        Assert.Equal("COMMIT", one.Execute("commit").Tag);
 
-        Assert.Equal("other", other.Take().Row);
+        Assert.Equal("other", other.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -27,16 +27,16 @@ public sealed class PoolModeTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        one.Ask("begin");
-        Assert.Equal(TransactionStatus.Failed, one.Ask("fail 23505").Status);
-        Assert.Equal("25P02", one.Ask("echo no").SqlState);
-        other.Query("echo other");
+        one.Execute("begin");
+        Assert.Equal(TransactionStatus.Failed, one.Execute("fail 23505").Status);
+        Assert.Equal("25P02", one.Execute("echo no").SqlState);
+        other.SendQuery("echo other");
         world.Run();
-        Assert.Equal(0, other.Answers);
+        Assert.Equal(0, other.ResponseCount);
 
-        Assert.Equal("ROLLBACK", one.Ask("rollback").Tag);
+        Assert.Equal("ROLLBACK", one.Execute("rollback").Tag);
 
-        Assert.Equal("other", other.Take().Row);
+        Assert.Equal("other", other.ReadResponse().Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -53,37 +53,37 @@ public sealed class PoolModeTests
             FrontendMessages.WriteExecute(output, ""u8);
             FrontendMessages.WriteFlush(output);
         });
-        other.Query("echo other");
+        other.SendQuery("echo other");
         world.Run();
         Assert.Equal(["half"], one.Current.Rows);
-        Assert.Equal(0, other.Answers);
+        Assert.Equal(0, other.ResponseCount);
 
         one.Send(FrontendMessages.WriteSync);
         world.Run();
 
-        Assert.Equal("half", one.Take().Row);
-        Assert.Equal("other", other.Take().Row);
+        Assert.Equal("half", one.ReadResponse().Row);
+        Assert.Equal("other", other.ReadResponse().Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Session_pooling_keeps_a_server_until_the_client_leaves_and_cleans_it_for_the_next()
+    public async Task Session_pooling_keeps_a_server_until_the_client_leaves_and_resets_it_for_the_next()
     {
         await using var world = World.Start("pool_mode = session\ndefault_pool_size = 1");
         var one = world.Login();
-        Assert.Equal("SET", one.Ask("set search_path to mine").Tag);
+        Assert.Equal("SET", one.Execute("set search_path to mine").Tag);
         var other = world.Login();
-        other.Query("show search_path");
+        other.SendQuery("show search_path");
         world.Run();
-        Assert.Equal("mine", one.Ask("show search_path").Row);
-        Assert.Equal(0, other.Answers);
+        Assert.Equal("mine", one.Execute("show search_path").Row);
+        Assert.Equal(0, other.ResponseCount);
 
-        one.Leave();
+        one.Terminate();
         world.Run();
 
-        Assert.Equal("\"$user\", public", other.Take().Row);
+        Assert.Equal("\"$user\", public", other.ReadResponse().Row);
         Assert.Equal(1, world.Database.LoginCount);
-        Assert.Single(world.Database.ExecutedOf("DISCARD"));
+        Assert.Single(world.Database.GetExecuted("DISCARD"));
         world.AssertClean();
     }
 
@@ -94,11 +94,11 @@ public sealed class PoolModeTests
             "pool_mode = session\ndefault_pool_size = 1\nserver_reset_query = fail 55000"
         );
         var one = world.Login();
-        one.Ask("echo one");
-        one.Leave();
+        one.Execute("echo one");
+        one.Terminate();
         world.Run();
 
-        Assert.Equal("two", world.Login().Ask("echo two").Row);
+        Assert.Equal("two", world.Login().Execute("echo two").Row);
 
         Assert.Equal(2, world.Database.LoginCount);
         Assert.Equal(1, world.Log.Count("reset query failed"));
@@ -106,15 +106,15 @@ public sealed class PoolModeTests
     }
 
     [Fact]
-    public async Task Without_a_reset_query_the_server_goes_on_as_it_is()
+    public async Task Without_a_reset_query_the_server_continues_as_it_is()
     {
         await using var world = World.Start("pool_mode = session\ndefault_pool_size = 1\nserver_reset_query =");
         var one = world.Login();
-        one.Ask("set search_path to mine");
-        one.Leave();
+        one.Execute("set search_path to mine");
+        one.Terminate();
         world.Run();
 
-        Assert.Equal("mine", world.Login().Ask("show search_path").Row);
+        Assert.Equal("mine", world.Login().Execute("show search_path").Row);
         world.AssertClean();
     }
 
@@ -123,13 +123,13 @@ public sealed class PoolModeTests
     {
         await using var world = World.Start("pool_mode = statement\ndefault_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        Assert.Equal("fine", one.Ask("echo fine").Row);
-        one.Query("begin");
+        Assert.Equal("fine", one.Execute("echo fine").Row);
+        one.SendQuery("begin");
         world.Run();
 
         Assert.Equal("0A000", one.Fatal?.SqlState);
         Assert.True(one.IsClosed);
-        Assert.Equal("well", other.Ask("echo well").Row);
+        Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -146,9 +146,9 @@ public sealed class PoolModeTests
             }
         );
         var alice = world.Login();
-        alice.Ask("echo hello");
+        alice.Execute("echo hello");
         var bob = world.Login("bob", "other");
-        bob.Query("begin");
+        bob.SendQuery("begin");
         world.Run();
 
         Assert.Equal(1, world.Pool().Active);

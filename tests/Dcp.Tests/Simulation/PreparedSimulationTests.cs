@@ -25,10 +25,10 @@ public sealed class PreparedSimulationTests
                 PipeCapacity = random.Next(200, 8000),
             }
         );
-        var twins = Enumerable.Range(0, 4).Select(_ => Twin(world, random, transactions)).ToArray();
+        var twins = Enumerable.Range(0, 4).Select(_ => CreateTwin(world, random, transactions)).ToArray();
         for (var i = 0; i < 80; i++)
         {
-            twins[random.Next(twins.Length)].Speak();
+            twins[random.Next(twins.Length)].SendRandomRequest();
             if (random.Next(2) == 0)
                 world.Run();
         }
@@ -40,8 +40,8 @@ public sealed class PreparedSimulationTests
         foreach (var twin in twins)
         {
             Assert.True(
-                twin.IsAnswered,
-                $"{twin.Pooled.Answers} answers, {twin.Direct.Answers} directly; {twin.Pooled.Fatal}"
+                twin.HasAllResponses,
+                $"{twin.Pooled.ResponseCount} answers, {twin.Direct.ResponseCount} directly; {twin.Pooled.Fatal}"
             );
             Assert.True(twin.Direct.Transcript!.SequenceEqual(twin.Pooled.Transcript!), Difference(twin));
         }
@@ -56,7 +56,7 @@ public sealed class PreparedSimulationTests
         world.AssertClean();
     }
 
-    private static PreparedTwin Twin(World world, System.Random random, bool transactions)
+    private static PreparedTwin CreateTwin(World world, System.Random random, bool transactions)
     {
         PreparedTwin twin = new(random, transactions, world.Login(), world.LoginDirectly());
         (twin.Pooled.Transcript, twin.Direct.Transcript) = ([], []);
@@ -66,11 +66,11 @@ public sealed class PreparedSimulationTests
     private static string Difference(PreparedTwin twin)
     {
         var (direct, pooled) = (twin.Direct.Transcript!, twin.Pooled.Transcript!);
-        var at = 0;
-        while (at < direct.Count && at < pooled.Count && direct[at] == pooled[at])
-            at++;
-        return $"message {at}: '{Text(direct)}' directly, '{Text(pooled)}' through the pooler\n{string.Join('\n', twin.Said)}\n\n{string.Join('\n', direct)}";
+        var position = 0;
+        while (position < direct.Count && position < pooled.Count && direct[position] == pooled[position])
+            position++;
+        return $"message {position}: '{Text(direct)}' directly, '{Text(pooled)}' through the pooler\n{string.Join('\n', twin.SentMessages)}\n\n{string.Join('\n', direct)}";
 
-        string Text(List<string> messages) => at < messages.Count ? messages[at] : "nothing";
+        string Text(List<string> messages) => position < messages.Count ? messages[position] : "nothing";
     }
 }

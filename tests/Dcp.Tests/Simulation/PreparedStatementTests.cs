@@ -33,28 +33,28 @@ public sealed class PreparedStatementTests
     {
         await using var world = World.Start("default_pool_size = 2");
         var (early, late, holder) = (world.Login(), world.Login(), world.Login());
-        early.Ask("begin");
+        early.Execute("begin");
         Execute(world, early, "mine", "echo same");
         Execute(world, late, "mine", "echo same");
-        holder.Ask("begin");
-        early.Ask("commit");
+        holder.Execute("begin");
+        early.Execute("commit");
 
         Execute(world, early, "mine", null);
         Assert.Equal(2, world.Database.Parses);
         foreach (var client in (SimClient[])[late, early, late, early])
             Assert.Equal("same", Execute(world, client, "mine", null).Row);
         Assert.Equal(3, world.Database.Parses);
-        holder.Ask("commit");
+        holder.Execute("commit");
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_is_made_to_prepare_what_it_does_not_have()
+    public async Task A_missing_statement_is_prepared_on_the_server()
     {
         await using var world = World.Start("default_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
         Execute(world, client, "mine", "echo hello $1", "you");
-        other.Ask("begin");
+        other.Execute("begin");
         Assert.Equal(1, world.Pool().Active);
 
         Assert.Equal("tT", Describe(world, client, "mine"));
@@ -62,7 +62,7 @@ public sealed class PreparedStatementTests
 
         Assert.Equal(2, world.Database.Backends.Count);
         Assert.All(world.Database.Backends, backend => Assert.Equal(["PGBOUNCER_1"], backend.Statements));
-        other.Ask("commit");
+        other.Execute("commit");
         world.AssertClean();
     }
 
@@ -90,7 +90,7 @@ public sealed class PreparedStatementTests
     [Theory]
     [InlineData("flavor=cockroachdb check=off")]
     [InlineData("")]
-    public async Task A_statement_that_the_server_has_dropped_is_prepared_anew(string words)
+    public async Task A_statement_that_the_server_has_dropped_is_prepared_again(string words)
     {
         await using var world = World.Start(
             new WorldOptions { Databases = $"app = host=10.0.0.1 {words}", Settings = "default_pool_size = 1" }
@@ -110,11 +110,11 @@ public sealed class PreparedStatementTests
         Assert.Equal("hello again", Execute(world, client, "mine", null, "again").Row);
         Assert.Equal(2, world.Database.Parses);
         Assert.Equal(SqlState.InvalidStatementName, Execute(world, client, "nobodys", null).SqlState);
-        client.Ask("begin");
+        client.Execute("begin");
         Assert.Equal("hello inside", Execute(world, client, "mine", null, "inside").Row);
         world.Database.Backends.Single().DropStatements();
         Assert.Equal(SqlState.InvalidStatementName, Execute(world, client, "mine", null, "lost").SqlState);
-        client.Ask("rollback");
+        client.Execute("rollback");
         Assert.Equal("hello after", Execute(world, client, "mine", null, "after").Row);
         world.AssertClean();
     }
@@ -155,7 +155,7 @@ public sealed class PreparedStatementTests
         client.Send(output => FrontendMessages.WriteClose(output, ObjectKind.Statement, "PGBOUNCER_1"u8));
         client.Send(FrontendMessages.WriteSync);
         world.Run();
-        Assert.Null(client.Take().Error);
+        Assert.Null(client.ReadResponse().Error);
 
         Assert.Equal("theirs", Execute(world, other, "theirs", null).Row);
         Assert.Equal(1, world.Database.Parses);
@@ -165,14 +165,14 @@ public sealed class PreparedStatementTests
     [Theory]
     [InlineData("deallocate all")]
     [InlineData("discard all")]
-    public async Task All_statements_of_a_client_go_at_once_and_nobody_elses(string sql)
+    public async Task Deallocating_all_statements_affects_no_other_client(string sql)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
         Execute(world, client, "mine", "echo same");
         Execute(world, other, "theirs", "echo same");
 
-        Assert.Null(client.Ask(sql).Error);
+        Assert.Null(client.Execute(sql).Error);
 
         Assert.Equal("26000", Execute(world, client, "mine", null).SqlState);
         Assert.Equal("same", Execute(world, other, "theirs", null).Row);
@@ -191,20 +191,20 @@ public sealed class PreparedStatementTests
 
         Assert.Equal("mine 1", Execute(world, client, "", null, "1").Row);
         Assert.Equal("theirs 2", Execute(world, other, "", null, "2").Row);
-        other.Ask("begin");
+        other.Execute("begin");
         Assert.Equal("mine 3", Execute(world, client, "", null, "3").Row);
         Assert.Equal(
             "ERROR 26000: unnamed prepared statement does not exist",
             Execute(world, other, "", null, "4").Error!.ToString()
         );
 
-        other.Ask("rollback");
+        other.Execute("rollback");
         Assert.Equal(2, world.Database.Backends.Count);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Nobody_gets_an_unnamed_statement_of_somebody_else()
+    public async Task No_client_gets_another_client_s_unnamed_statement()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
@@ -239,24 +239,24 @@ public sealed class PreparedStatementTests
         var (client, other) = (world.Login(), world.Login());
         var text = new string('s', Size);
         Assert.Equal(text, Execute(world, client, "long", $"echo {text}").Row);
-        other.Ask("begin");
+        other.Execute("begin");
         Assert.Equal(text, Execute(world, client, "long", null).Row);
         Execute(world, client, "short", "echo $1", "x");
 
         world.Database.Stall(true);
         Send(client, "short", null, new string('v', Size));
         world.AdvanceSeconds(1);
-        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.Blocks.Rented), 1, 16);
+        Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount), 1, 16);
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal(Size, client.Take().Row.Length);
-        other.Ask("commit");
+        Assert.Equal(Size, client.ReadResponse().Row.Length);
+        other.Execute("commit");
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_that_prepares_without_end_is_sent_away()
+    public async Task A_client_that_prepares_without_end_is_disconnected()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
@@ -287,7 +287,7 @@ public sealed class PreparedStatementTests
     }
 
     [Fact]
-    public async Task The_text_of_a_statement_is_given_up_when_nobody_uses_it()
+    public async Task The_text_of_an_unused_statement_is_freed()
     {
         await using var world = World.Start("default_pool_size = 1\nmax_prepared_statements = 1");
         UseAndLeave(world);
@@ -306,7 +306,7 @@ public sealed class PreparedStatementTests
             var client = world.Login();
             for (var i = 0; i < 20; i++)
                 Execute(world, client, $"name{i}", $"echo {i}");
-            client.Leave();
+            client.Terminate();
             world.Run();
         }
     }
@@ -326,23 +326,23 @@ public sealed class PreparedStatementTests
 
         for (var cut = 1; cut < request.WrittenCount; cut++)
         {
-            client.Ask("begin");
+            client.Execute("begin");
             client.SendBytes(request.WrittenSpan[..cut]);
             world.Run();
             client.SendBytes(request.WrittenSpan[cut..]);
             world.Run();
-            Assert.Equal("hello you", client.Take().Row);
-            client.Ask("commit");
+            Assert.Equal("hello you", client.ReadResponse().Row);
+            client.Execute("commit");
         }
 
         world.AssertClean();
     }
 
-    private static Answer Execute(World world, SimClient client, string name, string? sql, params string[] values)
+    private static SimResponse Execute(World world, SimClient client, string name, string? sql, params string[] values)
     {
         Send(client, name, sql, values);
         world.Run();
-        return client.Take();
+        return client.ReadResponse();
     }
 
     private static void Send(SimClient client, string name, string? sql, params string[] values) =>
@@ -363,7 +363,7 @@ public sealed class PreparedStatementTests
             FrontendMessages.WriteSync(output);
         });
         world.Run();
-        Assert.Null(client.Take().Error);
+        Assert.Null(client.ReadResponse().Error);
     }
 
     /// <summary>The types of the messages that answer, without ReadyForQuery.</summary>
@@ -376,7 +376,7 @@ public sealed class PreparedStatementTests
             FrontendMessages.WriteSync(output);
         });
         world.Run();
-        client.Take();
+        client.ReadResponse();
         return string.Concat(client.Transcript[..^1].Select(line => line[0]));
     }
 }

@@ -5,7 +5,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Two clients that say the same, one to the pooler and one to the database itself, and should hear the same. What they
+/// Two clients that send the same, one to the pooler and one to the database, and must receive the same. What they
 /// say is random.
 /// </summary>
 /// <param name="transactions">They say <c>begin</c>, too; otherwise <c>deallocate all</c>.</param>
@@ -33,19 +33,19 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
         .. transactions ? ["begin"] : (string[])["deallocate all", "discard all"],
     ];
 
-    private bool _unnamedIsSure;
+    private bool _hasUnnamedStatement;
     private int _expected;
 
     internal SimClient Pooled { get; } = pooled;
 
     internal SimClient Direct { get; } = direct;
 
-    internal bool IsAnswered => Pooled.Answers == _expected && Direct.Answers == _expected;
+    internal bool HasAllResponses => Pooled.ResponseCount == _expected && Direct.ResponseCount == _expected;
 
-    internal List<string> Said { get; } = [];
+    internal List<string> SentMessages { get; } = [];
 
     /// <summary>Both say one thing more, in pieces of the same size or not.</summary>
-    internal void Speak()
+    internal void SendRandomRequest()
     {
         ArrayBufferWriter<byte> output = new();
         switch (random.Next(12))
@@ -54,13 +54,16 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
                 Query(output, Text);
                 break;
             case 2:
-                Query(output, random.Next(3) == 0 ? $"echo before;{Mentioning};{Mentioning}" : Mentioning);
+                Query(
+                    output,
+                    random.Next(3) == 0 ? $"echo before;{NextReferencingSql};{NextReferencingSql}" : NextReferencingSql
+                );
                 break;
             case 3:
-                Note($"P '' {s_texts[1]}; S");
+                RecordSent($"P '' {s_texts[1]}; S");
                 FrontendMessages.WriteParse(output, "", s_texts[1]);
                 Sync(output);
-                _unnamedIsSure = true;
+                _hasUnnamedStatement = true;
                 break;
             default:
                 Batch(output);
@@ -83,11 +86,11 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
     private string Text => _texts[random.Next(_texts.Length)];
 
     /// <summary>A SQL statement that uses a protocol-level prepared statement.</summary>
-    private string Mentioning => $"execute {s_names[random.Next(3)]}";
+    private string NextReferencingSql => $"execute {s_names[random.Next(3)]}";
 
     private void Batch(ArrayBufferWriter<byte> output)
     {
-        var hasUnnamed = _unnamedIsSure;
+        var hasUnnamed = _hasUnnamedStatement;
         for (var i = random.Next(1, 9); i > 0; i--)
         {
             var name =
@@ -100,9 +103,9 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
                     if (random.Next(4) == 0)
                         name = "";
                     if (name.Length == 0)
-                        (hasUnnamed, _unnamedIsSure) = (true, false);
-                    var text = name == "user" || (name.Length == 0 && random.Next(5) == 0) ? Mentioning : Text;
-                    Note($"P '{name}' {text}");
+                        (hasUnnamed, _hasUnnamedStatement) = (true, false);
+                    var text = name == "user" || (name.Length == 0 && random.Next(5) == 0) ? NextReferencingSql : Text;
+                    RecordSent($"P '{name}' {text}");
                     FrontendMessages.WriteParse(output, name, text);
                     break;
                 case 2 or 3 or 4 or 5:
@@ -110,16 +113,16 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
                         .Range(0, random.Next(3))
                         .Select(_ => Encoding.ASCII.GetBytes(new string('v', random.Next(40))))
                         .ToArray();
-                    Note($"B '{name}' {values.Length}; E");
+                    RecordSent($"B '{name}' {values.Length}; E");
                     FrontendMessages.WriteBind(output, "", name, [], values, []);
                     FrontendMessages.WriteExecute(output, ""u8);
                     break;
                 case 6:
-                    Note($"D '{name}'");
+                    RecordSent($"D '{name}'");
                     FrontendMessages.WriteDescribe(output, ObjectKind.Statement, Encoding.ASCII.GetBytes(name));
                     break;
                 case 7 when name.Length > 0:
-                    Note($"C '{name}'");
+                    RecordSent($"C '{name}'");
                     FrontendMessages.WriteClose(output, ObjectKind.Statement, Encoding.ASCII.GetBytes(name));
                     break;
                 case 8:
@@ -136,20 +139,20 @@ internal sealed class PreparedTwin(System.Random random, bool transactions, SimC
 
     private void Query(ArrayBufferWriter<byte> output, string text)
     {
-        Note($"Q {text}");
+        RecordSent($"Q {text}");
         FrontendMessages.WriteQuery(output, text);
-        _unnamedIsSure = false;
+        _hasUnnamedStatement = false;
         _expected++;
     }
 
     private void Sync(ArrayBufferWriter<byte> output)
     {
-        Note("S");
+        RecordSent("S");
         FrontendMessages.WriteSync(output);
         _expected++;
     }
 
-    private void Note(string said) => Said.Add(said);
+    private void RecordSent(string description) => SentMessages.Add(description);
 
     private void Send(SimClient client, ReadOnlySpan<byte> bytes)
     {

@@ -16,7 +16,11 @@ public sealed class ProtocolVersionTests
     [InlineData(Protocol31, Protocol31, 4)]
     [InlineData(StartupCode.Protocol32, StartupCode.Protocol32, 32)]
     [InlineData(FarFuture, StartupCode.Protocol32, 32)]
-    public async Task A_client_gets_the_version_that_it_asks_for_or_the_newest(int asked, int agreed, int keyLength)
+    public async Task A_client_gets_the_version_that_it_asks_for_or_the_newest(
+        int requested,
+        int negotiated,
+        int keyLength
+    )
     {
         await using var world = World.Start();
         foreach (
@@ -27,11 +31,11 @@ public sealed class ProtocolVersionTests
                 ]
         )
         {
-            var client = Login(world, asked, [.. options.Select(option => (option, "x"))]);
-            Assert.Equal(agreed, client.Agreed.Version);
-            Assert.Equal(options, client.Agreed.UnknownOptions);
+            var client = Login(world, requested, [.. options.Select(option => (option, "x"))]);
+            Assert.Equal(negotiated, client.Negotiated.Version);
+            Assert.Equal(options, client.Negotiated.UnknownOptions);
             Assert.Equal(keyLength, client.CancelKey.Length);
-            Assert.Equal("well", client.Ask("echo well").Row);
+            Assert.Equal("well", client.Execute("echo well").Row);
         }
 
         world.AssertClean();
@@ -42,38 +46,38 @@ public sealed class ProtocolVersionTests
     {
         await using var world = World.Start();
         var (client, old) = (Login(world, StartupCode.Protocol32), Login(world, StartupCode.Protocol30));
-        client.Query("sleep 60000");
-        old.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
+        old.SendQuery("sleep 60000");
         world.Run();
         var key = client.CancelKey.ToArray();
         byte[][] wrong = [key[..4], key[..^1], [.. key, 0], [.. key[..^1], (byte)~key[^1]]];
         foreach (var secret in wrong)
             Cancel(world, client.ProcessId, secret);
         Cancel(world, old.ProcessId, [.. old.CancelKey.Span, 0]);
-        Assert.Equal((0, 0, 0), (client.Answers, old.Answers, world.Database.Cancels));
+        Assert.Equal((0, 0, 0), (client.ResponseCount, old.ResponseCount, world.Database.Cancels));
 
         Cancel(world, client.ProcessId, key);
-        Assert.Equal("57014", client.Take().SqlState);
-        Assert.Equal(0, old.Answers);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
+        Assert.Equal(0, old.ResponseCount);
         Cancel(world, old.ProcessId, old.CancelKey.ToArray());
-        Assert.Equal("57014", old.Take().SqlState);
+        Assert.Equal("57014", old.ReadResponse().SqlState);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_long_key_is_for_peers_what_a_short_one_is()
+    public async Task A_long_key_works_with_peers_like_a_short_one()
     {
         await using var world = World.Start("peer_id = 515");
         var client = Login(world, StartupCode.Protocol32);
         for (var hops = 0; hops <= 3; hops++)
         {
-            client.Query("sleep 60000");
+            client.SendQuery("sleep 60000");
             world.Run();
             var secret = client.CancelKey.ToArray();
             Assert.Equal(3, secret[3] & 3);
             secret[3] = (byte)((secret[3] & ~3) | hops);
             Cancel(world, client.ProcessId, secret);
-            Assert.Equal("57014", client.Take().SqlState);
+            Assert.Equal("57014", client.ReadResponse().SqlState);
         }
 
         world.AssertClean();
@@ -102,7 +106,7 @@ public sealed class ProtocolVersionTests
         world.Run();
         Assert.True(client.IsReady, $"not logged in: {client.Fatal}");
         Assert.Equal(32, client.CancelKey.Length);
-        client.Leave();
+        client.Terminate();
         world.Run();
     }
 

@@ -30,12 +30,12 @@ public sealed class ProxiedClientTests : IDisposable
         await using var world = World.Start(
             $"{Trusted}\nauth_type = hba\nauth_hba_file = {rules}\napplication_name_add_host = 1"
         );
-        var client = Introduce(world, version, s_client);
+        var client = ConnectWithHeader(world, version, s_client);
 
         Assert.True(client.IsReady, $"{client.Fatal}");
         Assert.Equal("app - 203.0.113.7:4711", client.Parameters["application_name"]);
         Assert.Equal(1, world.Log.Count("app/alice@203.0.113.7:4711 login attempt"));
-        var other = Introduce(world, version, new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1));
+        var other = ConnectWithHeader(world, version, new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1));
         Assert.Equal("login rejected", other.Fatal?.Message);
         world.AssertClean();
     }
@@ -46,13 +46,18 @@ public sealed class ProxiedClientTests : IDisposable
         await using var world = World.Start($"{Trusted}\nauth_type = md5");
         for (var i = 0; i < 4; i++)
         {
-            Introduce(world, ProxyProtocol.V2, s_client, "wrong");
+            ConnectWithHeader(world, ProxyProtocol.V2, s_client, "wrong");
             world.AdvanceSeconds(1);
         }
 
-        var again = Introduce(world, ProxyProtocol.V2, s_client, "wrong");
-        var other = Introduce(world, ProxyProtocol.V2, new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1), "wrong");
-        Assert.Null(again.Fatal);
+        var secondAttempt = ConnectWithHeader(world, ProxyProtocol.V2, s_client, "wrong");
+        var other = ConnectWithHeader(
+            world,
+            ProxyProtocol.V2,
+            new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1),
+            "wrong"
+        );
+        Assert.Null(secondAttempt.Fatal);
         Assert.Equal("28P01", other.Fatal?.SqlState);
         world.AssertClean();
     }
@@ -92,10 +97,10 @@ public sealed class ProxiedClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_header_a_balancer_s_client_is_refused_and_the_log_says_why()
+    public async Task Without_a_header_a_balancer_s_client_is_rejected_and_the_log_reports_why()
     {
         await using var world = World.Start(Trusted);
-        var client = world.Join();
+        var client = world.BeginLogin();
 
         Assert.Equal("28000", client.Fatal?.SqlState);
         Assert.Equal("login rejected", client.Fatal?.Message);
@@ -108,25 +113,25 @@ public sealed class ProxiedClientTests : IDisposable
     public async Task A_cancel_request_needs_no_header_as_it_has_a_secret_of_its_own()
     {
         await using var world = World.Start(Trusted);
-        var client = Introduce(world, ProxyProtocol.V1, s_client);
-        client.Query("sleep 1000");
+        var client = ConnectWithHeader(world, ProxyProtocol.V1, s_client);
+        client.SendQuery("sleep 1000");
         world.Run();
         world.Cancel(client);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("57014", client.Take().Error?.SqlState);
+        Assert.Equal("57014", client.ReadResponse().Error?.SqlState);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("accept_proxy_from = 10.0.0.10, 192.0.2.0/24, 2001:db8::/32")]
-    public async Task A_header_from_elsewhere_is_refused_with_its_address_in_the_log(string settings)
+    public async Task A_header_from_elsewhere_is_rejected_with_its_address_in_the_log(string settings)
     {
         await using var world = World.Start(settings);
         foreach (var version in (ProxyProtocol[])[ProxyProtocol.V1, ProxyProtocol.V2])
         {
-            var client = Introduce(world, version, s_client);
+            var client = ConnectWithHeader(world, version, s_client);
             Assert.True(client.IsClosed);
             Assert.Null(client.Fatal);
         }
@@ -134,7 +139,7 @@ public sealed class ProxiedClientTests : IDisposable
         Assert.Equal(2, world.Log.Count("login failed: PROXY header not allowed from 10.0.0.9 (accept_proxy_from)"));
         Assert.Equal(0, world.Log.Count("203.0.113.7"));
         Assert.Contains(world.Pooler.Host.Log.Closes.All, entry =>
-            entry is { Reason: "PROXY header not allowed from", Count: 2 }
+            entry is { Reason: "PROXY header not allowed from", Increment: 2 }
         );
         world.AssertClean();
     }
@@ -180,7 +185,7 @@ public sealed class ProxiedClientTests : IDisposable
         world.AssertClean();
     }
 
-    private static SimClient Introduce(
+    private static SimClient ConnectWithHeader(
         World world,
         ProxyProtocol version,
         IPEndPoint address,

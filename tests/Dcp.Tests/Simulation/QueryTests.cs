@@ -10,14 +10,14 @@ public sealed class QueryTests
         await using var world = World.Start();
         var client = world.Login();
 
-        Assert.Equal("hello", client.Ask("echo hello").Row);
-        Assert.Equal("again", client.Ask("echo again").Row);
+        Assert.Equal("hello", client.Execute("echo hello").Row);
+        Assert.Equal("again", client.Execute("echo again").Row);
 
         Assert.Equal(1, world.Database.LoginCount);
         Assert.Equal(1, world.Pool().Idle);
-        client.Leave();
+        client.Terminate();
         world.Run();
-        Assert.Equal(0, world.Pooler.Host.Clients);
+        Assert.Equal(0, world.Pooler.Host.ClientCount);
         Assert.Equal(1, world.Pool().Idle);
         world.AssertClean();
     }
@@ -28,29 +28,29 @@ public sealed class QueryTests
         await using var world = World.Start();
         var client = world.Login();
 
-        Assert.Equal("one two", client.AskExtended("echo $1 $2", "one", "two").Row);
+        Assert.Equal("one two", client.ExecuteExtended("echo $1 $2", "one", "two").Row);
 
         Assert.Equal(1, world.Pool().Idle);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Requests_sent_together_are_answered_in_order()
+    public async Task Pipelined_requests_are_answered_in_order()
     {
         await using var world = World.Start();
         var client = world.Login();
         for (var i = 0; i < 20; i++)
         {
-            client.Query($"echo simple{i}");
-            client.Extended("echo $1", $"extended{i}");
+            client.SendQuery($"echo simple{i}");
+            client.SendExtended("echo $1", $"extended{i}");
         }
 
         world.Run();
 
         for (var i = 0; i < 20; i++)
         {
-            Assert.Equal($"simple{i}", client.Take().Row);
-            Assert.Equal($"extended{i}", client.Take().Row);
+            Assert.Equal($"simple{i}", client.ReadResponse().Row);
+            Assert.Equal($"extended{i}", client.ReadResponse().Row);
         }
 
         world.AssertClean();
@@ -62,9 +62,9 @@ public sealed class QueryTests
         await using var world = World.Start();
         var client = world.Login();
 
-        Assert.Empty(client.Ask("").Tags);
-        Assert.Equal(["a", "b"], client.Ask("echo a; echo b").Rows);
-        Assert.Equal(["beware"], client.Ask("notice beware").Notices);
+        Assert.Empty(client.Execute("").Tags);
+        Assert.Equal(["a", "b"], client.Execute("echo a; echo b").Rows);
+        Assert.Equal(["beware"], client.Execute("notice beware").Notices);
         world.AssertClean();
     }
 
@@ -74,10 +74,10 @@ public sealed class QueryTests
         await using var world = World.Start();
         var client = world.Login();
 
-        Assert.Equal("22012", client.Ask("fail 22012").SqlState);
-        Assert.Equal("22012", client.AskExtended("fail 22012").SqlState);
-        Assert.Equal("26000", AskUnknown(world, client).SqlState);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("22012", client.Execute("fail 22012").SqlState);
+        Assert.Equal("22012", client.ExecuteExtended("fail 22012").SqlState);
+        Assert.Equal("26000", BindUnknownStatement(world, client).SqlState);
+        Assert.Equal("well", client.Execute("echo well").Row);
 
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
@@ -88,16 +88,16 @@ public sealed class QueryTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("copy in");
+        client.SendQuery("copy in");
         world.Run();
         Assert.True(client.Current.IsCopyIn);
         for (var i = 0; i < 100; i++)
             client.Send(output => FrontendMessages.WriteCopyData(output, new byte[1000]));
         client.Send(FrontendMessages.WriteCopyDone);
         world.Run();
-        Assert.Equal("COPY 100000", client.Take().Tag);
+        Assert.Equal("COPY 100000", client.ReadResponse().Tag);
 
-        var copied = client.Ask("copy out 100 1000");
+        var copied = client.Execute("copy out 100 1000");
 
         Assert.Equal(("COPY 100", 100_000), (copied.Tag, copied.CopyBytes));
         Assert.Equal(1, world.Pool().Idle);
@@ -109,12 +109,12 @@ public sealed class QueryTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("copy in");
+        client.SendQuery("copy in");
         client.Send(output => FrontendMessages.WriteCopyFail(output, "never mind"));
         world.Run();
 
-        Assert.Equal("57014", client.Take().SqlState);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("57014", client.ReadResponse().SqlState);
+        Assert.Equal("well", client.Execute("echo well").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -125,22 +125,22 @@ public sealed class QueryTests
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         var other = world.Login();
-        client.Query("copy in fail 1");
+        client.SendQuery("copy in fail 1");
         client.Send(output => FrontendMessages.WriteCopyData(output, "bad"u8));
         // The database fails at the first message, when the second is on its way in part.
         client.SendBytes([(byte)'d', 0, 0, 0, 24, .. new byte[10]]);
         world.Run();
-        Assert.Equal("22P02", client.Take().SqlState);
+        Assert.Equal("22P02", client.ReadResponse().SqlState);
 
-        Assert.Equal("mine", other.Ask("echo mine").Row);
+        Assert.Equal("mine", other.Execute("echo mine").Row);
 
         client.SendBytes(new byte[10]);
         client.Send(FrontendMessages.WriteCopyDone);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
-    private static Answer AskUnknown(World world, SimClient client)
+    private static SimResponse BindUnknownStatement(World world, SimClient client)
     {
         client.Send(output =>
         {
@@ -149,6 +149,6 @@ public sealed class QueryTests
             FrontendMessages.WriteSync(output);
         });
         world.Run();
-        return client.Take();
+        return client.ReadResponse();
     }
 }

@@ -17,15 +17,15 @@ public sealed class QueueTests
         SimClient[] clients = [.. Enumerable.Range(0, 30).Select(_ => world.Login())];
         for (var i = 0; i < clients.Length; i++)
         {
-            clients[i].Query($"sleep 10 {i}");
+            clients[i].SendQuery($"sleep 10 {i}");
             world.Run();
         }
 
         world.AdvanceSeconds(1);
 
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
         var order = world
-            .Database.ExecutedOf("sleep")
+            .Database.GetExecuted("sleep")
             .Select(text => int.Parse(text.Split(' ')[2], CultureInfo.InvariantCulture))
             .ToArray();
         // Of servers that become free in the same moment, one that has to go to another reactor first begins a little
@@ -33,43 +33,43 @@ public sealed class QueueTests
         var slack = reactors == 1 ? 1 : servers;
         for (var i = 0; i < order.Length; i++)
             Assert.InRange(order[i], i - slack + 1, i + slack - 1);
-        Assert.InRange(world.Database.Peak, 1, servers);
+        Assert.InRange(world.Database.PeakSessions, 1, servers);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_that_is_given_back_goes_to_who_waits_and_not_to_who_comes()
+    public async Task A_released_server_goes_to_a_waiting_client_before_a_new_one()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (first, second) = (world.Login(), world.Login());
-        first.Query("sleep 10 first");
+        first.SendQuery("sleep 10 first");
         world.Run();
-        second.Query("sleep 10 second");
+        second.SendQuery("sleep 10 second");
         world.Run();
         world.Advance(TimeSpan.FromMilliseconds(10));
-        first.Query("echo third");
+        first.SendQuery("echo third");
         world.Run();
 
-        Assert.Equal(0, second.Answers);
-        Assert.Equal(1, first.Answers);
+        Assert.Equal(0, second.ResponseCount);
+        Assert.Equal(1, first.ResponseCount);
         world.AdvanceSeconds(1);
-        Assert.Equal(["sleep 10 first", "sleep 10 second"], world.Database.ExecutedOf("sleep"));
-        Assert.Equal("third", (first.Take(), first.Take()).Item2.Row);
+        Assert.Equal(["sleep 10 first", "sleep 10 second"], world.Database.GetExecuted("sleep"));
+        Assert.Equal("third", (first.ReadResponse(), first.ReadResponse()).Item2.Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_pool_without_a_limit_opens_a_server_for_everybody()
+    public async Task A_pool_without_a_limit_opens_a_server_for_every_client()
     {
         await using var world = World.Start("default_pool_size = 0");
         SimClient[] clients = [.. Enumerable.Range(0, 12).Select(_ => world.Login())];
         foreach (var client in clients)
-            client.Query("sleep 1000");
+            client.SendQuery("sleep 1000");
         world.Run();
 
         Assert.Equal(12, world.Database.Backends.Count);
         world.AdvanceSeconds(1);
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
         world.AssertClean();
     }
 
@@ -81,11 +81,11 @@ public sealed class QueueTests
         for (var round = 0; round < 5; round++)
         {
             for (var i = 0; i < clients.Length; i++)
-                Assert.Equal($"{i}", clients[i].Ask($"echo {i}").Row);
+                Assert.Equal($"{i}", clients[i].Execute($"echo {i}").Row);
         }
 
         Assert.Equal(1, world.Database.LoginCount);
-        Assert.Equal(4, world.Network.Reactors.Count(reactor => reactor.Connections > 0));
+        Assert.Equal(4, world.Network.Reactors.Count(reactor => reactor.ConnectionCount > 0));
         world.AssertClean();
     }
 
@@ -97,7 +97,7 @@ public sealed class QueueTests
         var bob = world.Login("bob", "app");
         var aliceElsewhere = world.Login("alice", "other");
 
-        string[] pids = [alice.Ask("pid").Row, bob.Ask("pid").Row, aliceElsewhere.Ask("pid").Row];
+        string[] pids = [alice.Execute("pid").Row, bob.Execute("pid").Row, aliceElsewhere.Execute("pid").Row];
 
         Assert.Equal(3, pids.Distinct().Count());
         Assert.Equal(

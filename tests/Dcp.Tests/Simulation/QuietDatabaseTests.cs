@@ -13,7 +13,7 @@ public sealed class QuietDatabaseTests
         await using var world = World.Start(Settings);
         var client = Use(world);
         for (var i = 0; i < 5; i++)
-            Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+            Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
 
         world.AssertClean();
     }
@@ -28,29 +28,29 @@ public sealed class QuietDatabaseTests
         for (var i = 0; i < 3; i++)
         {
             world.Database.Schema.Writes++;
-            var added = AddedToNextQuery(world, client);
+            var added = GetInternalQueries(world, client);
             if (i > 0)
                 Assert.EndsWith(end, Assert.Single(added), StringComparison.Ordinal);
         }
 
-        AddedToNextQuery(world, client);
-        Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+        GetInternalQueries(world, client);
+        Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_snapshot_says_nothing_on_another_server()
+    public async Task A_snapshot_is_not_trusted_on_another_server()
     {
         await using var world = World.Start(Settings);
         var client = Use(world);
         world.Database.Backends[0].Kill(null);
 
         Assert.EndsWith(
-            SchemaQuestion.Checksum,
-            Assert.Single(AddedToNextQuery(world, client)),
+            CatalogQueries.SelectChecksum,
+            Assert.Single(GetInternalQueries(world, client)),
             StringComparison.Ordinal
         );
-        Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+        Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
         world.AssertClean();
     }
 
@@ -59,10 +59,10 @@ public sealed class QuietDatabaseTests
     {
         await using var world = World.Start(Settings);
         var client = Use(world);
-        world.Database.Schema.Functions = [new("tenant_of", IsOfRow: true)];
+        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
 
-        Assert.Contains("RESET ALL", AddedToNextQuery(world, client)[^1], StringComparison.Ordinal);
-        Assert.Equal([SchemaQuestion.Snapshot], AddedToNextQuery(world, client));
+        Assert.Contains("RESET ALL", GetInternalQueries(world, client)[^1], StringComparison.Ordinal);
+        Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
         world.AssertClean();
     }
 
@@ -79,8 +79,8 @@ public sealed class QuietDatabaseTests
         for (var i = 0; i < 2; i++)
         {
             world.Database.Queries.Clear();
-            staying.Ask("echo x");
-            Use(world).Leave();
+            staying.Execute("echo x");
+            Use(world).Terminate();
             world.AdvanceSeconds(13);
             Assert.Contains(world.Database.Queries, sql => sql.Contains("pg_database d", StringComparison.Ordinal));
 
@@ -98,15 +98,15 @@ public sealed class QuietDatabaseTests
     private static SimClient Use(World world)
     {
         var client = world.Login();
-        client.Ask("echo x");
+        client.Execute("echo x");
         return client;
     }
 
-    private static string[] AddedToNextQuery(World world, SimClient client)
+    private static string[] GetInternalQueries(World world, SimClient client)
     {
         world.AdvanceSeconds(10);
         world.Database.Queries.Clear();
-        client.Ask("echo x");
+        client.Execute("echo x");
         return [.. world.Database.Queries.Where(sql => sql != "echo x")];
     }
 }

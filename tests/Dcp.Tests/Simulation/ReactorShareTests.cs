@@ -14,14 +14,14 @@ public sealed class ReactorShareTests
         );
         SimClient[] clients = [.. Enumerable.Range(0, Clients).Select(_ => world.Login())];
         Assert.All(world.Network.Reactors, reactor =>
-            Assert.InRange(reactor.Connections, Clients / 2, (Clients / 2) + Servers)
+            Assert.InRange(reactor.ConnectionCount, Clients / 2, (Clients / 2) + Servers)
         );
-        Ask(world, clients, 3);
-        var before = world.Network.Reactors.Sum(reactor => reactor.Arrivals);
+        RunQueries(world, clients, 3);
+        var before = world.Network.Reactors.Sum(reactor => reactor.MovedInCount);
 
-        Ask(world, clients, 20);
+        RunQueries(world, clients, 20);
 
-        var moves = world.Network.Reactors.Sum(reactor => reactor.Arrivals) - before;
+        var moves = world.Network.Reactors.Sum(reactor => reactor.MovedInCount) - before;
         Assert.InRange(moves, 0, Clients * 20 / 4);
         world.AssertClean();
     }
@@ -35,35 +35,35 @@ public sealed class ReactorShareTests
         // The server is on the first client's reactor, and so is the third client. They ask again and again, the others
         // once.
         for (var i = 0; i < clients.Length; i++)
-            clients[i].Query($"sleep 10 {i}");
+            clients[i].SendQuery($"sleep 10 {i}");
         world.Run();
         for (var round = 0; round < 6; round++)
         {
             world.Advance(TimeSpan.FromMilliseconds(10));
             foreach (var client in (SimClient[])[clients[0], clients[2]])
             {
-                if (client.Answers == 0)
+                if (client.ResponseCount == 0)
                     continue;
-                client.Take();
-                client.Query($"sleep 10 {Array.IndexOf(clients, client)}");
+                client.ReadResponse();
+                client.SendQuery($"sleep 10 {Array.IndexOf(clients, client)}");
             }
 
             world.Run();
         }
 
-        Assert.Equal([1, 1], [clients[1].Answers, clients[3].Answers]);
+        Assert.Equal([1, 1], [clients[1].ResponseCount, clients[3].ResponseCount]);
         world.AdvanceSeconds(1);
         world.AssertClean();
     }
 
-    private static void Ask(World world, SimClient[] clients, int rounds)
+    private static void RunQueries(World world, SimClient[] clients, int rounds)
     {
         for (var round = 0; round < rounds; round++)
         {
             foreach (var client in clients)
-                client.Query("sleep 1");
+                client.SendQuery("sleep 1");
             world.AdvanceSeconds(1);
-            Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
+            Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
         }
     }
 }

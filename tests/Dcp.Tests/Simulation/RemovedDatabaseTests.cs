@@ -10,14 +10,14 @@ public sealed class RemovedDatabaseTests
     private const string Other = "other = host=10.0.0.1";
 
     [Fact]
-    public async Task A_database_without_a_host_of_its_role_is_no_problem_once_it_is_removed()
+    public async Task A_database_without_a_host_of_its_role_is_not_a_problem_once_it_is_removed()
     {
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 target_session_attrs=standby" }
         );
-        world.Database.Defaults[TargetRole.Recovery] = "off";
+        world.Database.Defaults[TargetRole.InHotStandby] = "off";
         world.Database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        world.Join();
+        world.BeginLogin();
         world.AdvanceSeconds(5);
         Assert.Contains("no host is a standby", Assert.Single(Problems(world)), StringComparison.Ordinal);
 
@@ -33,7 +33,7 @@ public sealed class RemovedDatabaseTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 min_pool_size=1", Settings = "server_idle_timeout = 5" }
         );
-        world.Login().Ask("echo x");
+        world.Login().Execute("echo x");
         world.AdvanceSeconds(1);
         Assert.Single(world.Database.Backends);
 
@@ -44,14 +44,14 @@ public sealed class RemovedDatabaseTests
     }
 
     [Fact]
-    public async Task A_host_that_cannot_be_reached_is_no_problem_once_its_database_is_removed()
+    public async Task A_host_that_cannot_be_reached_is_not_a_problem_once_its_database_is_removed()
     {
-        var isAway = false;
+        var isUnreachable = false;
         await using var world = World.Start(
             new WorldOptions
             {
                 Faults = inner => new FaultTransport(inner, _ =>
-                    isAway
+                    isUnreachable
                         ? new FaultPlan
                         {
                             ConnectDelay = TimeSpan.FromSeconds(5),
@@ -61,23 +61,23 @@ public sealed class RemovedDatabaseTests
                 ),
             }
         );
-        world.Login().Leave();
-        isAway = true;
+        world.Login().Terminate();
+        isUnreachable = true;
         world.Pools.All.Single().CloseAll("test");
         var client = world.Login();
-        client.Query("echo x");
+        client.SendQuery("echo x");
         world.AdvanceSeconds(7);
         Assert.Contains("not reachable", Assert.Single(Problems(world)), StringComparison.Ordinal);
 
         Assert.Null(world.Reload(new WorldOptions { Databases = Other }));
         world.AdvanceSeconds(20);
         Assert.Empty(Problems(world));
-        isAway = false;
+        isUnreachable = false;
         world.AssertClean();
     }
 
     [Fact]
-    public async Task An_answer_about_nodes_that_comes_after_node_list_was_turned_off_changes_nothing()
+    public async Task A_response_about_nodes_that_comes_after_node_list_was_turned_off_changes_nothing()
     {
         const string entry = "app = host=10.0.0.1 flavor=cockroachdb check=off check_user=alice";
         await using var world = World.Start(
@@ -95,7 +95,7 @@ public sealed class RemovedDatabaseTests
         Assert.Equal(1, Hosts());
         world.AssertClean();
 
-        int Hosts() => world.Pooler.Host.Catalog.Databases.Single().Targets!.Members.Count;
+        int Hosts() => world.Pooler.Host.Registry.Databases.Single().Targets!.Members.Count;
     }
 
     private static IEnumerable<string> Problems(World world) =>

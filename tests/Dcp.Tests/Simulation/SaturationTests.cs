@@ -13,7 +13,7 @@ public sealed class SaturationTests
         );
         var clients = Enumerable.Range(0, 30).Select(_ => world.Login()).ToArray();
         foreach (var client in clients)
-            client.Query("sleep 60000");
+            client.SendQuery("sleep 60000");
         world.Run();
         Assert.Equal(1, world.Database.LoginCount);
         world.AdvanceSeconds(1.1);
@@ -28,11 +28,11 @@ public sealed class SaturationTests
     }
 
     [Fact]
-    public async Task The_rate_holds_over_the_pools_of_a_database()
+    public async Task The_rate_applies_across_the_pools_of_a_database()
     {
         await using var world = World.Start("default_pool_size = 20\nserver_connect_rate = 2");
         foreach (var user in (string[])["alice", "bob", "carol"])
-            world.Join(user);
+            world.BeginLogin(user);
         Assert.Equal(1, world.Database.LoginCount);
         world.AdvanceSeconds(0.6);
         Assert.Equal(2, world.Database.LoginCount);
@@ -51,18 +51,18 @@ public sealed class SaturationTests
         {
             var number = i;
             clients[i].Activity = () => order.Add(number);
-            clients[i].Query("sleep 100");
+            clients[i].SendQuery("sleep 100");
             world.Run();
         }
 
         // Ten at a time, each for a tenth of a second: a second for all, to the millisecond.
         world.AdvanceSeconds(0.999);
-        Assert.Equal(90, clients.Sum(client => client.Answers));
+        Assert.Equal(90, clients.Sum(client => client.ResponseCount));
         world.AdvanceSeconds(0.002);
-        Assert.Equal(100, clients.Sum(client => client.Answers));
+        Assert.Equal(100, clients.Sum(client => client.ResponseCount));
         for (var i = 0; i < 100; i += 10)
             Assert.Equal(Enumerable.Range(i, 10), order.Distinct().Skip(i).Take(10).Order());
-        Assert.Equal(10, world.Database.Peak);
+        Assert.Equal(10, world.Database.PeakSessions);
         world.AssertClean();
     }
 
@@ -76,14 +76,14 @@ public sealed class SaturationTests
                 Settings = "max_client_conn = 500",
             }
         );
-        world.Network.Swallow(new System.Net.IPEndPoint(System.Net.IPAddress.Parse("10.0.0.7"), 5432));
+        world.Network.Blackhole(new System.Net.IPEndPoint(System.Net.IPAddress.Parse("10.0.0.7"), 5432));
         for (var i = 0; i < 100; i++)
-            world.Join("bob", "hangs");
+            world.BeginLogin("bob", "hangs");
         var client = world.Login();
 
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AdvanceSeconds(20);
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 }

@@ -7,37 +7,37 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class SerializationRetryTests
 {
-    private const string Three = "retry_serialization = 3\ndefault_pool_size = 1";
+    private const string ThreeRetries = "retry_serialization = 3\ndefault_pool_size = 1";
 
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 2)]
     [InlineData(3, 4)]
-    public async Task A_query_is_run_again_until_it_succeeds(int failures, int tries)
+    public async Task A_query_is_retried_until_it_succeeds(int failures, int tries)
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
-        client.Query($"update one {failures}");
+        client.SendQuery($"update one {failures}");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("UPDATE 1", client.Take().Tag);
+        Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
         Assert.Equal(tries, world.Database.Conflicts["one"]);
-        Assert.Equal((failures, failures > 0 ? 1 : 0, 0), Counts(world));
+        Assert.Equal((failures, failures > 0 ? 1 : 0, 0), GetRetryCounts(world));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task After_the_last_try_the_failure_is_the_clients()
+    public async Task After_the_last_retry_the_client_gets_the_error()
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
-        client.Query("update one 9");
+        client.SendQuery("update one 9");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("40001", client.Take().SqlState);
+        Assert.Equal("40001", client.ReadResponse().SqlState);
         Assert.Equal(4, world.Database.Conflicts["one"]);
-        Assert.Equal((3, 0, 1), Counts(world));
-        Assert.Equal("fine", client.Ask("echo fine").Row);
+        Assert.Equal((3, 0, 1), GetRetryCounts(world));
+        Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
 
@@ -53,50 +53,50 @@ public sealed class SerializationRetryTests
         string? after
     )
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
         if (before is not null)
-            client.Ask(before);
-        client.Query(sql);
+            client.Execute(before);
+        client.SendQuery(sql);
         world.AdvanceSeconds(1);
 
-        Assert.NotNull(client.Take().Error);
+        Assert.NotNull(client.ReadResponse().Error);
         Assert.InRange(world.Database.Conflicts.GetValueOrDefault("one"), 0, 1);
-        Assert.Equal(0, Counts(world).Retries);
+        Assert.Equal(0, GetRetryCounts(world).Retries);
         if (after is not null)
-            client.Ask(after);
+            client.Execute(after);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task It_is_off_unless_it_is_asked_for_and_may_be_for_one_database()
+    public async Task Retries_are_off_by_default_and_can_be_enabled_per_database()
     {
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1\nother = host=10.0.0.1 retry_serialization=1" }
         );
         var (plain, retried) = (world.Login(), world.Login("alice", "other"));
-        plain.Query("update one 1");
-        retried.Query("update two 1");
+        plain.SendQuery("update one 1");
+        retried.SendQuery("update two 1");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("40001", plain.Take().SqlState);
-        Assert.Equal("UPDATE 1", retried.Take().Tag);
+        Assert.Equal("40001", plain.ReadResponse().SqlState);
+        Assert.Equal("UPDATE 1", retried.ReadResponse().Tag);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(5, 100, true)]
     [InlineData(5, 10_000, false)]
-    public async Task Rows_that_still_lie_here_are_not_the_clients_yet_and_others_are(int rows, int size, bool retries)
+    public async Task A_query_is_only_retried_while_all_its_rows_are_buffered(int rows, int size, bool retries)
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
-        client.Query($"values one 1 {rows} {size}");
+        client.SendQuery($"values one 1 {rows} {size}");
         world.AdvanceSeconds(1);
 
-        var answer = client.Take();
-        Assert.Equal(retries ? null : "40001", answer.SqlState);
-        Assert.Equal(rows, answer.Rows.Count);
+        var response = client.ReadResponse();
+        Assert.Equal(retries ? null : "40001", response.SqlState);
+        Assert.Equal(rows, response.Rows.Count);
         world.AssertClean();
     }
 
@@ -104,9 +104,11 @@ public sealed class SerializationRetryTests
     [InlineData("transaction", 200)]
     [InlineData("transaction", 0)]
     [InlineData("session", 200)]
-    public async Task A_batch_is_run_again_and_its_client_sees_one_answer(string mode, int statements)
+    public async Task A_batch_is_retried_and_its_client_sees_one_response(string mode, int statements)
     {
-        await using var world = World.Start($"{Three}\npool_mode = {mode}\nmax_prepared_statements = {statements}");
+        await using var world = World.Start(
+            $"{ThreeRetries}\npool_mode = {mode}\nmax_prepared_statements = {statements}"
+        );
         var client = world.Login();
         client.Transcript = [];
         Send(client, "", "update unnamed 2", parses: true);
@@ -118,9 +120,9 @@ public sealed class SerializationRetryTests
         Assert.Equal((3, 4), (world.Database.Conflicts["unnamed"], world.Database.Conflicts["named"]));
         world.AssertClean();
 
-        void Send(SimClient who, string name, string sql, bool parses)
+        void Send(SimClient sender, string name, string sql, bool parses)
         {
-            who.Send(output =>
+            sender.Send(output =>
             {
                 if (parses)
                     FrontendMessages.WriteParse(output, name, sql);
@@ -130,7 +132,7 @@ public sealed class SerializationRetryTests
                 FrontendMessages.WriteSync(output);
             });
             world.AdvanceSeconds(1);
-            Assert.Null(who.Take().Error);
+            Assert.Null(sender.ReadResponse().Error);
         }
     }
 
@@ -140,7 +142,7 @@ public sealed class SerializationRetryTests
     [Fact]
     public async Task A_statement_that_the_server_knows_already_is_answered_once()
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var (first, second) = (world.Login(), world.Login());
         foreach (var client in new[] { first, second })
         {
@@ -161,7 +163,7 @@ public sealed class SerializationRetryTests
                 string.Concat(client.Transcript.Select(line => line[..1])).Replace("2", "", StringComparison.Ordinal)
             );
             Assert.Equal(4, world.Database.Conflicts["one"]);
-            client.Take();
+            client.ReadResponse();
         }
 
         world.AssertClean();
@@ -170,21 +172,21 @@ public sealed class SerializationRetryTests
     [Fact]
     public async Task A_request_with_another_one_behind_it_is_not_retried()
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
-        client.Query("update one 1");
-        client.Query("echo two");
+        client.SendQuery("update one 1");
+        client.SendQuery("echo two");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("40001", client.Take().SqlState);
-        Assert.Equal("two", client.Take().Row);
+        Assert.Equal("40001", client.ReadResponse().SqlState);
+        Assert.Equal("two", client.ReadResponse().Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_reload_that_switches_it_off_leaves_no_answer_without_its_beginning()
+    public async Task A_reload_that_switches_it_off_leaves_no_response_without_its_beginning()
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
         client.Transcript = [];
         client.Send(output =>
@@ -195,11 +197,11 @@ public sealed class SerializationRetryTests
             FrontendMessages.WriteSync(output);
         });
         world.Run();
-        Assert.Equal(0, client.Answers);
+        Assert.Equal(0, client.ResponseCount);
         world.Reload(new WorldOptions { Settings = "default_pool_size = 1" });
         world.AdvanceSeconds(1);
 
-        Assert.Equal("40001", client.Take().SqlState);
+        Assert.Equal("40001", client.ReadResponse().SqlState);
         Assert.Equal("1", client.Transcript[0][..1]);
         Assert.Equal(2, world.Database.Conflicts["one"]);
         world.AssertClean();
@@ -208,16 +210,16 @@ public sealed class SerializationRetryTests
     [Fact]
     public async Task Requests_that_arrive_during_the_pause_wait()
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
-        client.Query("update one 1");
+        client.SendQuery("update one 1");
         world.Run();
-        Assert.Equal(0, client.Answers);
-        client.Query("echo two");
+        Assert.Equal(0, client.ResponseCount);
+        client.SendQuery("echo two");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("UPDATE 1", client.Take().Tag);
-        Assert.Equal("two", client.Take().Row);
+        Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
+        Assert.Equal("two", client.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -225,29 +227,29 @@ public sealed class SerializationRetryTests
     [InlineData("cancel")]
     [InlineData("vanish")]
     [InlineData("kill")]
-    public async Task The_pause_can_be_ended(string how)
+    public async Task The_pause_can_be_ended(string variant)
     {
-        await using var world = World.Start(Three);
+        await using var world = World.Start(ThreeRetries);
         var client = world.Login();
-        client.Query("update one 9");
+        client.SendQuery("update one 9");
         world.Run();
-        Assert.Equal(0, client.Answers);
-        if (how == "cancel")
+        Assert.Equal(0, client.ResponseCount);
+        if (variant == "cancel")
             world.Cancel(client);
-        else if (how == "vanish")
-            client.Vanish();
+        else if (variant == "vanish")
+            client.Abort();
         else
             world.Database.Backends[0].Kill(null);
         world.AdvanceSeconds(1);
 
-        if (how != "vanish")
-            Assert.Equal(how == "cancel" ? "57014" : "40001", client.Take().SqlState);
-        if (how != "vanish")
-            Assert.Equal("fine", client.Ask("echo fine").Row);
+        if (variant != "vanish")
+            Assert.Equal(variant == "cancel" ? "57014" : "40001", client.ReadResponse().SqlState);
+        if (variant != "vanish")
+            Assert.Equal("fine", client.Execute("echo fine").Row);
 
         // A server that is lost is not the end: the next tries are another's, and are counted with those before.
-        Assert.Equal(how == "kill" ? 4 : 1, world.Database.Conflicts["one"]);
-        Assert.Equal(how == "kill" ? 2 : 1, world.Database.LoginCount);
+        Assert.Equal(variant == "kill" ? 4 : 1, world.Database.Conflicts["one"]);
+        Assert.Equal(variant == "kill" ? 2 : 1, world.Database.LoginCount);
         world.AssertClean();
     }
 
@@ -261,7 +263,7 @@ public sealed class SerializationRetryTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task Many_clients_each_get_their_own_answer(int? seed)
+    public async Task Many_clients_each_get_their_own_response(int? seed)
     {
         await using var world = World.Start(
             new WorldOptions
@@ -275,7 +277,7 @@ public sealed class SerializationRetryTests
         SimClient[] clients = [.. Enumerable.Range(0, 12).Select(_ => world.Login())];
         for (var round = 0; round < 20; round++)
         {
-            var asked = clients
+            var requests = clients
                 .Select(
                     (client, i) =>
                     {
@@ -285,9 +287,9 @@ public sealed class SerializationRetryTests
                             ? $"values c{i}-{round} {failures} {i + 1} 10"
                             : $"update c{i}-{round} {failures}";
                         if (random.Next(2) == 0)
-                            client.Query(sql);
+                            client.SendQuery(sql);
                         else
-                            client.Extended(sql);
+                            client.SendExtended(sql);
                         return (Failures: failures, IsRows: isRows);
                     }
                 )
@@ -295,25 +297,25 @@ public sealed class SerializationRetryTests
             world.AdvanceSeconds(3);
             for (var i = 0; i < clients.Length; i++)
             {
-                var answer = clients[i].Take();
+                var response = clients[i].ReadResponse();
                 var tries = world.Database.Conflicts[$"c{i}-{round}"];
                 var isWhole = seed is null || tries > 1;
-                Assert.Equal(isWhole ? Math.Min(asked[i].Failures + 1, 6) : 1, tries);
-                Assert.Equal(asked[i].Failures >= tries ? "40001" : null, answer.SqlState);
-                if (asked[i].IsRows)
-                    Assert.Equal(i + 1, answer.Rows.Count);
-                else if (answer.SqlState is null)
-                    Assert.Equal("UPDATE 1", answer.Tag);
+                Assert.Equal(isWhole ? Math.Min(requests[i].Failures + 1, 6) : 1, tries);
+                Assert.Equal(requests[i].Failures >= tries ? "40001" : null, response.SqlState);
+                if (requests[i].IsRows)
+                    Assert.Equal(i + 1, response.Rows.Count);
+                else if (response.SqlState is null)
+                    Assert.Equal("UPDATE 1", response.Tag);
             }
         }
 
-        Assert.True(Counts(world).Retries > 100);
+        Assert.True(GetRetryCounts(world).Retries > 100);
         world.AssertClean();
     }
 
-    private static (long Retries, long Succeeded, long Exhausted) Counts(World world)
+    private static (long Retries, long Succeeded, long Exhausted) GetRetryCounts(World world)
     {
-        Server.Metrics.Counters sum = new();
+        Server.Telemetry.Counters sum = new();
         foreach (var counters in world.Pools.All[0].CountersByReactor)
             counters.AddTo(sum);
         return (sum.Retries, sum.RetriesSucceeded, sum.RetriesExhausted);

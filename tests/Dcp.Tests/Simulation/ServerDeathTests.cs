@@ -6,7 +6,10 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Servers that die at any point.</summary>
 public sealed class ServerDeathTests
 {
-    private static readonly ErrorFields s_goodbye = ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection");
+    private static readonly ErrorFields s_shutdownError = ErrorFields.Fatal(
+        SqlState.AdminShutdown,
+        "terminating connection"
+    );
 
     [Theory]
     [InlineData(true)]
@@ -15,12 +18,12 @@ public sealed class ServerDeathTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
-        var pid = client.Ask("pid").Row;
-        world.Database.Backends[0].Kill(saysGoodbye ? s_goodbye : null);
+        var pid = client.Execute("pid").Row;
+        world.Database.Backends[0].Kill(saysGoodbye ? s_shutdownError : null);
         world.Run();
         Assert.Empty(world.Pool().Servers);
 
-        Assert.NotEqual(pid, client.Ask("pid").Row);
+        Assert.NotEqual(pid, client.Execute("pid").Row);
         world.AssertClean();
     }
 
@@ -34,43 +37,43 @@ public sealed class ServerDeathTests
         );
         SimClient[] clients = [.. Enumerable.Range(0, 6).Select(_ => world.Login())];
         world.Pools.All.Single().CloseAll("test");
-        world.Database.Behaviour = LoginBehaviour.CloseAfterwards;
+        world.Database.Behaviour = LoginBehaviour.CloseAfterLogin;
         var before = world.Database.LoginCount;
         foreach (var client in clients)
-            client.Query("echo x");
+            client.SendQuery("echo x");
         world.AdvanceSeconds(2);
         Assert.InRange(world.Database.LoginCount - before, 1, 60);
 
         world.Database.Behaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(5);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_that_crashes_in_mid_query_ends_its_client_with_an_error_and_nobody_else()
+    public async Task A_server_that_crashes_in_mid_query_disconnects_only_its_client_with_an_error()
     {
         await using var world = World.Start("default_pool_size = 2");
         var (one, other) = (world.Login(), world.Login());
-        other.Query("sleep 1000");
+        other.SendQuery("sleep 1000");
         world.Run();
-        one.Query("crash");
+        one.SendQuery("crash");
         world.Run();
 
         Assert.Equal(("08006", "server conn crashed?"), (one.Fatal?.SqlState, one.Fatal?.Message));
         Assert.True(one.IsClosed);
         world.AdvanceSeconds(1);
-        Assert.Equal("slept", other.Take().Row);
-        Assert.Equal("well", other.Ask("echo well").Row);
+        Assert.Equal("slept", other.ReadResponse().Row);
+        Assert.Equal("well", other.Execute("echo well").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_s_own_last_words_are_passed_on_alone()
+    public async Task A_server_s_fatal_error_is_forwarded_without_a_second_one()
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("die");
+        client.SendQuery("die");
         world.Run();
 
         Assert.Equal("57P01", client.Fatal?.SqlState);
@@ -84,7 +87,7 @@ public sealed class ServerDeathTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("crash half");
+        client.SendQuery("crash half");
         world.Run();
 
         Assert.True(client.IsClosed);
@@ -98,7 +101,7 @@ public sealed class ServerDeathTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Ask("begin");
+        client.Execute("begin");
         world.Database.Backends[0].Kill(null);
         world.Run();
 
@@ -112,23 +115,23 @@ public sealed class ServerDeathTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
-        one.Query("nonsense");
+        one.SendQuery("nonsense");
         world.Run();
 
         Assert.Equal("08P01", one.Fatal?.SqlState);
-        Assert.Equal("well", other.Ask("echo well").Row);
+        Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task An_idle_server_may_say_what_a_server_may_say_unasked()
+    public async Task An_idle_server_may_send_asynchronous_messages()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
         world
             .Database.Backends[0]
-            .Say(output =>
+            .SendUnsolicited(output =>
             {
                 BackendMessages.WriteNoticeResponse(output, ErrorFields.Create("NOTICE", "00000", "hello"));
                 BackendMessages.WriteParameterStatus(output, "TimeZone", "Asia/Tokyo");
@@ -136,11 +139,11 @@ public sealed class ServerDeathTests
             });
         world.Run();
 
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         Assert.Equal(1, world.Database.LoginCount);
         // The client has not chosen a time zone, so it follows the database's.
         Assert.Equal("Asia/Tokyo", client.Parameters["TimeZone"]);
-        Assert.Empty(world.Database.ExecutedOf("SELECT pg_catalog.set_config"));
+        Assert.Empty(world.Database.GetExecuted("SELECT pg_catalog.set_config"));
         world.AssertClean();
     }
 
@@ -148,15 +151,15 @@ public sealed class ServerDeathTests
     [InlineData("C")]
     [InlineData("Z")]
     [InlineData("D")]
-    public async Task An_idle_server_that_says_anything_else_is_closed(string type)
+    public async Task An_idle_server_that_sends_any_other_message_is_closed(string type)
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
-        world.Database.Backends[0].Say(output => output.Write([(byte)type[0], 0, 0, 0, 5, (byte)'I']));
+        world.Database.Backends[0].SendUnsolicited(output => output.Write([(byte)type[0], 0, 0, 0, 5, (byte)'I']));
         world.Run();
         Assert.Empty(world.Pool().Servers);
 
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         world.AssertClean();
     }
 
@@ -165,10 +168,10 @@ public sealed class ServerDeathTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
-        world.Database.Backends[0].Say(output => output.Write([(byte)'N', 0, 0, 0]));
+        world.Database.Backends[0].SendUnsolicited(output => output.Write([(byte)'N', 0, 0, 0]));
         world.Run();
 
-        Assert.Equal("well", client.Ask("echo well").Row);
+        Assert.Equal("well", client.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -179,18 +182,18 @@ public sealed class ServerDeathTests
         await using var world = World.Start();
         SimClient[] clients = [.. Enumerable.Range(0, 5).Select(_ => world.Login())];
         foreach (var client in clients)
-            client.Ask("echo before");
+            client.Execute("echo before");
         world.Database.Stop();
         world.Run();
         foreach (var client in clients)
-            client.Query("echo after");
+            client.SendQuery("echo after");
         world.AdvanceSeconds(5);
-        Assert.All(clients, client => Assert.Equal(0, client.Answers));
+        Assert.All(clients, client => Assert.Equal(0, client.ResponseCount));
 
         world.Database.Start();
         world.AdvanceSeconds(16);
 
-        Assert.All(clients, client => Assert.Equal("after", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("after", client.ReadResponse().Row));
         world.AssertClean();
     }
 
@@ -200,8 +203,8 @@ public sealed class ServerDeathTests
         await using var world = World.Start();
         var client = world.Login();
         world.Pools.All.Single().CloseAll("test");
-        world.Database.Behaviour = LoginBehaviour.CloseAfterwards;
-        client.Query("echo lost");
+        world.Database.Behaviour = LoginBehaviour.CloseAfterLogin;
+        client.SendQuery("echo lost");
         world.AdvanceSeconds(10);
 
         Assert.Equal("08006", client.Fatal?.SqlState);
@@ -214,11 +217,11 @@ public sealed class ServerDeathTests
     /// pause between its attempts.
     /// </summary>
     [Fact]
-    public async Task The_minimum_of_a_pool_is_no_storm_on_a_database_that_throws_out_whom_it_has_let_in()
+    public async Task Min_pool_size_causes_no_login_storm_on_a_database_that_closes_after_login()
     {
         await using var world = World.Start("default_pool_size = 3\nmin_pool_size = 2");
         world.Login();
-        world.Database.Behaviour = LoginBehaviour.CloseAfterwards;
+        world.Database.Behaviour = LoginBehaviour.CloseAfterLogin;
         world.Pools.All.Single().CloseAll("test");
         var before = world.Database.LoginCount;
         world.AdvanceSeconds(10);

@@ -4,7 +4,7 @@ using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>The way to the database: how servers log in, and what clients hear when they cannot.</summary>
+/// <summary>Server logins, and the errors that clients get when they fail.</summary>
 public sealed class ServerLoginTests
 {
     [Theory]
@@ -18,7 +18,7 @@ public sealed class ServerLoginTests
         world.Database.Method = method;
         world.Database.Secrets["alice"] = World.Password;
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -36,7 +36,7 @@ public sealed class ServerLoginTests
         world.Database.Method = LoginMethod.ScramSha256;
         world.Database.Secrets["alice"] = verifier.ToString();
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -46,7 +46,7 @@ public sealed class ServerLoginTests
         await using var world = World.Start();
         world.Database.Method = LoginMethod.ScramSha256;
         world.Database.Secrets["alice"] = "another";
-        var client = world.Join();
+        var client = world.BeginLogin();
 
         Assert.Equal("28P01", client.Fatal?.SqlState);
         Assert.True(client.IsClosed);
@@ -54,7 +54,7 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task A_client_learns_that_its_database_refused_the_password_of_dcp()
+    public async Task A_client_learns_that_its_database_rejected_the_password_of_dcp()
     {
         await using var world = World.Start();
         world.Database.Method = LoginMethod.ScramSha256;
@@ -62,7 +62,7 @@ public sealed class ServerLoginTests
         var client = world.Login();
         world.Database.Secrets["alice"] = "another";
         world.Pool().Pool.CloseAll("the test wants none");
-        client.Query("echo in");
+        client.SendQuery("echo in");
         world.Run();
 
         Assert.Equal("28P01", client.Fatal?.SqlState);
@@ -75,8 +75,8 @@ public sealed class ServerLoginTests
     public async Task Clients_that_log_in_get_the_databases_login_error(string sqlState, string message)
     {
         await using var world = World.Start();
-        world.Database.Refusal = ErrorFields.Fatal(sqlState, message);
-        SimClient[] clients = [world.Join(), world.Join()];
+        world.Database.Rejection = ErrorFields.Fatal(sqlState, message);
+        SimClient[] clients = [world.BeginLogin(), world.BeginLogin()];
 
         Assert.All(clients, client => Assert.Equal(sqlState, client.Fatal?.SqlState));
         Assert.All(clients, client => Assert.Contains(message, client.Fatal!.Message, StringComparison.Ordinal));
@@ -93,8 +93,8 @@ public sealed class ServerLoginTests
     )
     {
         await using var world = World.Start("server_login_retry = 15");
-        world.Database.Refusal = ErrorFields.Fatal(sqlState, message);
-        var (psql, application) = (world.Join(parameters: ("application_name", "psql")), world.Join());
+        world.Database.Rejection = ErrorFields.Fatal(sqlState, message);
+        var (psql, application) = (world.BeginLogin(parameters: ("application_name", "psql")), world.BeginLogin());
         world.AdvanceSeconds(0.5);
         Assert.Equal((sqlState, message), (psql.Fatal?.SqlState, psql.Fatal?.Message));
         world.AdvanceSeconds(14);
@@ -102,11 +102,11 @@ public sealed class ServerLoginTests
         world.AdvanceSeconds(1.5);
         Assert.Equal((sqlState, message), (application.Fatal?.SqlState, application.Fatal?.Message));
 
-        var later = world.Join();
+        var later = world.BeginLogin();
         world.AdvanceSeconds(13);
-        world.Database.Refusal = null;
+        world.Database.Rejection = null;
         world.AdvanceSeconds(1.1);
-        Assert.Equal("in", later.Ask("echo in").Row);
+        Assert.Equal("in", later.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -117,7 +117,7 @@ public sealed class ServerLoginTests
     {
         await using var world = World.Start();
         world.Database.Behaviour = (LoginBehaviour)behaviour;
-        var client = world.Join();
+        var client = world.BeginLogin();
 
         Assert.NotNull(client.Fatal);
         Assert.StartsWith("08", client.Fatal.SqlState, StringComparison.Ordinal);
@@ -130,7 +130,7 @@ public sealed class ServerLoginTests
     {
         await using var world = World.Start("server_connect_timeout = 5");
         world.Database.Behaviour = LoginBehaviour.Silent;
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(4.9);
         Assert.False(client.IsClosed);
 
@@ -154,7 +154,7 @@ public sealed class ServerLoginTests
             }
         );
         world.Database.LoginDelay = TimeSpan.FromSeconds(3);
-        world.Join();
+        world.BeginLogin();
         world.AdvanceSeconds(4.9);
         Assert.Single(world.Database.Backends);
         world.AdvanceSeconds(0.2);
@@ -162,7 +162,7 @@ public sealed class ServerLoginTests
 
         world.Database.LoginDelay = TimeSpan.Zero;
         world.AdvanceSeconds(1);
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(5);
         Assert.True(client.IsReady);
         world.AssertClean();
@@ -175,7 +175,7 @@ public sealed class ServerLoginTests
             "server_connect_timeout = 0\nclient_login_timeout = 0\nquery_wait_timeout = 0"
         );
         world.Database.LoginDelay = TimeSpan.FromMinutes(5);
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.Advance(TimeSpan.FromMinutes(6));
 
         Assert.True(client.IsReady);
@@ -186,40 +186,40 @@ public sealed class ServerLoginTests
     public async Task Clients_in_login_wait_for_a_database_that_is_down()
     {
         await using var world = World.Start("query_wait_timeout = 30");
-        world.Login().Leave();
+        world.Login().Terminate();
         world.Database.Stop();
-        var (patient, early) = (world.Join(), world.Join());
+        var (patient, early) = (world.BeginLogin(), world.BeginLogin());
         world.AdvanceSeconds(9);
         Assert.False(patient.IsClosed);
-        early.Leave();
+        early.Terminate();
         world.Database.Start();
         world.AdvanceSeconds(10);
         Assert.True(patient.IsReady);
 
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        patient.Query("echo never");
+        patient.SendQuery("echo never");
         world.AdvanceSeconds(31);
         Assert.Equal("query_wait_timeout", patient.Fatal?.Message);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task After_a_failed_login_clients_hear_the_same_until_the_next_attempt()
+    public async Task After_a_failed_login_clients_get_the_same_error_until_the_next_attempt()
     {
         await using var world = World.Start("server_login_retry = 15");
-        world.Database.Refusal = ErrorFields.Fatal(SqlState.InvalidAuthorization, "not you");
-        world.Join();
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidAuthorization, "not you");
+        world.BeginLogin();
         Assert.Equal(1, world.Database.LoginCount);
 
-        var second = world.Join();
+        var second = world.BeginLogin();
         Assert.Equal(1, world.Database.LoginCount);
         Assert.Equal(SqlState.InvalidAuthorization, second.Fatal?.SqlState);
         Assert.Contains("server_login_retry", second.Fatal!.Message, StringComparison.Ordinal);
 
-        world.Database.Refusal = null;
+        world.Database.Rejection = null;
         world.AdvanceSeconds(15);
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -229,17 +229,17 @@ public sealed class ServerLoginTests
     public async Task A_database_that_was_just_created_exists_at_once(string settings)
     {
         await using var world = World.Start(settings);
-        world.Database.Refusal = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such database");
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidCatalogName, "no such database");
         for (var i = 0; i < 5; i++)
         {
-            var client = world.Join();
+            var client = world.BeginLogin();
             Assert.Equal(("3D000", "no such database"), (client.Fatal?.SqlState, client.Fatal?.Message));
             world.AdvanceSeconds(1.5);
         }
 
         Assert.InRange(world.Database.LoginCount, 5, 10);
-        world.Database.Refusal = null;
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        world.Database.Rejection = null;
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -254,17 +254,17 @@ public sealed class ServerLoginTests
         world.Database.Databases = ["app"];
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal("3D000", world.Join("alice", "nowhere").Fatal?.SqlState);
+            Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").Fatal?.SqlState);
             world.AdvanceSeconds(3);
         }
 
         Assert.Equal(0, world.Log.Count("is DOWN"));
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_check_whose_user_has_no_password_says_what_to_set()
+    public async Task A_check_whose_user_has_no_password_reports_what_to_set()
     {
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 check=query check_user=guest inter=1s fall=1" }
@@ -280,17 +280,17 @@ public sealed class ServerLoginTests
     {
         await using var world = World.Start("server_login_retry = 15\nquery_wait_timeout = 0");
         var client = world.Login();
-        world.Database.Refusal = ErrorFields.Fatal(SqlState.CannotConnectNow, "starting up");
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.CannotConnectNow, "starting up");
         world.Pools.All.Single().CloseAll("test");
-        client.Query("echo patience");
+        client.SendQuery("echo patience");
         world.AdvanceSeconds(60);
         var before = world.Database.LoginCount;
         world.AdvanceSeconds(150);
 
         Assert.InRange(world.Database.LoginCount - before, 9, 11);
-        world.Database.Refusal = null;
+        world.Database.Rejection = null;
         world.AdvanceSeconds(16);
-        Assert.Equal("patience", client.Take().Row);
+        Assert.Equal("patience", client.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -303,7 +303,7 @@ public sealed class ServerLoginTests
         var client = world.Login();
         world.Database.Secrets["alice"] = "changed";
         world.Pools.All.Single().CloseAll("test");
-        client.Query("echo no");
+        client.SendQuery("echo no");
         world.Run();
 
         Assert.Equal("28P01", client.Fatal?.SqlState);
@@ -311,12 +311,12 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task Of_several_hosts_the_one_that_is_there_is_used()
+    public async Task The_reachable_one_of_several_hosts_is_used()
     {
         await using var world = World.Start(new WorldOptions { Databases = "app = host=10.0.0.7,10.0.0.1,10.0.0.8" });
         for (var i = 0; i < 4; i++)
         {
-            Assert.Equal("in", world.Login().Ask("echo in").Row);
+            Assert.Equal("in", world.Login().Execute("echo in").Row);
             world.Pools.All.Single().CloseAll("test");
             world.Run();
         }
@@ -328,9 +328,9 @@ public sealed class ServerLoginTests
     public async Task A_notice_right_behind_the_login_is_no_harm()
     {
         await using var world = World.Start();
-        world.Database.Behaviour = LoginBehaviour.Chatty;
+        world.Database.Behaviour = LoginBehaviour.Notice;
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -341,21 +341,21 @@ public sealed class ServerLoginTests
         await using var world = World.Start();
         world.Database.Behaviour = LoginBehaviour.Warning;
         var first = world.Login();
-        first.Ask("begin");
+        first.Execute("begin");
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal(2, world.Database.LoginCount);
         Assert.Equal(1, world.Log.Count("notice from the database at login: WARNING password ends"));
-        first.Ask("commit");
+        first.Execute("commit");
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_server_that_is_out_of_step_from_the_start_is_a_failed_login_and_not_tried_again_at_once()
+    public async Task A_server_that_is_out_of_sync_from_the_start_is_a_failed_login_and_not_retried_at_once()
     {
         await using var world = World.Start("server_login_retry = 15");
-        world.Database.Behaviour = LoginBehaviour.OutOfStep;
-        var client = world.Join();
+        world.Database.Behaviour = LoginBehaviour.UnexpectedMessage;
+        var client = world.BeginLogin();
         world.AdvanceSeconds(60);
 
         Assert.Equal("08006", client.Fatal?.SqlState);
@@ -364,11 +364,11 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task A_server_that_is_ended_right_after_its_login_costs_no_client_its_own()
+    public async Task A_server_that_is_closed_right_after_its_login_fails_no_client_login()
     {
         await using var world = World.Start();
         world.Database.Behaviour = LoginBehaviour.TimedOut;
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.Run();
         Assert.True(world.Database.LoginCount > 0);
 
@@ -376,7 +376,7 @@ public sealed class ServerLoginTests
         world.AdvanceSeconds(20);
 
         Assert.Null(client.Fatal);
-        Assert.Equal("fine", client.Ask("echo fine").Row);
+        Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
 
@@ -388,12 +388,12 @@ public sealed class ServerLoginTests
         world.Database.Stop();
         world.Run();
         foreach (var client in clients)
-            client.Query("sleep 10");
+            client.SendQuery("sleep 10");
         world.Run();
         world.Database.Start();
         world.Advance(TimeSpan.FromMilliseconds(250));
 
-        Assert.All(clients, client => Assert.Equal("slept", client.Take().Row));
+        Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
         world.AssertClean();
     }
 
@@ -406,9 +406,9 @@ public sealed class ServerLoginTests
             new WorldOptions { Databases = $"app = host=10.0.0.1 connect_query='{query}'" }
         );
 
-        Assert.Equal("in", world.Login().Ask("echo in").Row);
+        Assert.Equal("in", world.Login().Execute("echo in").Row);
 
-        Assert.Single(world.Database.ExecutedOf(query));
+        Assert.Single(world.Database.GetExecuted(query));
         Assert.Equal(failures, world.Log.Count("connect_query failed"));
         world.AssertClean();
     }
@@ -419,11 +419,11 @@ public sealed class ServerLoginTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1,10.0.0.1 connect_query='begin'" }
         );
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(1);
 
         Assert.Equal("08006", client.Fatal?.SqlState);
-        client.Leave();
+        client.Terminate();
         world.AdvanceSeconds(20);
         Assert.Empty(world.Database.Backends);
         world.AssertClean();

@@ -4,26 +4,26 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Faults between the end of a transaction and the answer to the pooler's query for its session state. The system tests
-/// check the query itself with a real database.
+/// Faults between the end of a transaction and the response to the pooler's query for its session state. The system
+/// tests check the query itself with a real database.
 /// </summary>
 public sealed class SessionStateTests
 {
     [Fact]
-    public async Task Nothing_is_asked_within_what_is_left_of_a_copy_that_has_failed()
+    public async Task No_probe_is_sent_within_the_remainder_of_a_failed_copy()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
         var rest = FailWithinCopy(world, one);
-        two.Query("echo mine");
+        two.SendQuery("echo mine");
         world.Run();
-        Assert.Equal(0, two.Answers);
+        Assert.Equal(0, two.ResponseCount);
 
         one.SendBytes(rest);
         world.Run();
-        Assert.Equal("mine", two.Take().Row);
-        Assert.Equal("UTC", two.Ask("show TimeZone").Row);
-        Assert.Equal("Asia/Tokyo", one.Ask("show TimeZone").Row);
+        Assert.Equal("mine", two.ReadResponse().Row);
+        Assert.Equal("UTC", two.Execute("show TimeZone").Row);
+        Assert.Equal("Asia/Tokyo", one.Execute("show TimeZone").Row);
         world.AssertClean();
     }
 
@@ -33,10 +33,10 @@ public sealed class SessionStateTests
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
         FailWithinCopy(world, one);
-        one.Vanish();
+        one.Abort();
         world.Run();
 
-        Assert.Equal("UTC", two.Ask("show TimeZone").Row);
+        Assert.Equal("UTC", two.Execute("show TimeZone").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -46,21 +46,21 @@ public sealed class SessionStateTests
     /// or its connection ends; no client gets the rows of the pooler's own query.
     /// </summary>
     [Fact]
-    public async Task A_stray_ready_for_query_does_not_give_a_client_the_answer_to_what_the_pooler_asked()
+    public async Task A_stray_ready_for_query_does_not_leak_a_probe_s_response_to_a_client()
     {
         await using var world = World.Start(
             new WorldOptions { Settings = "default_pool_size = 1", PipeCapacity = 300 }
         );
-        world.Database.Behaviour = LoginBehaviour.OutOfStep;
+        world.Database.Behaviour = LoginBehaviour.UnexpectedMessage;
         for (var i = 0; i < 20; i++)
         {
-            var client = world.Join("alice", "app", ("application_name", $"c{i}"), ("TimeZone", $"Zone/{i}"));
+            var client = world.BeginLogin("alice", "app", ("application_name", $"c{i}"), ("TimeZone", $"Zone/{i}"));
             if (!client.IsReady)
                 continue;
-            client.Query("echo own");
+            client.SendQuery("echo own");
             world.Run();
-            if (client.Answers > 0)
-                Assert.Equal("own", client.Take().Row);
+            if (client.ResponseCount > 0)
+                Assert.Equal("own", client.ReadResponse().Row);
             else
                 Assert.True(client.IsClosed);
         }
@@ -74,12 +74,12 @@ public sealed class SessionStateTests
     /// </summary>
     private static byte[] FailWithinCopy(World world, SimClient client)
     {
-        client.Query("set TimeZone to 'Asia/Tokyo';copy in fail 1");
+        client.SendQuery("set TimeZone to 'Asia/Tokyo';copy in fail 1");
         client.Send(output => FrontendMessages.WriteCopyData(output, "bad"u8));
-        var message = Written.Bytes(output => FrontendMessages.WriteCopyData(output, new byte[200]));
+        var message = MessageBytes.From(output => FrontendMessages.WriteCopyData(output, new byte[200]));
         client.SendBytes(message.AsSpan(0, 50));
         world.Run();
-        Assert.Equal("22P02", client.Take().SqlState);
+        Assert.Equal("22P02", client.ReadResponse().SqlState);
         return message[50..];
     }
 }

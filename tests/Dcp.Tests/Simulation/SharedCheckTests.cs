@@ -17,16 +17,16 @@ public sealed class SharedCheckTests
     [InlineData("", 0)]
     [InlineData("", 7)]
     [InlineData("", 8)]
-    public async Task Databases_that_clients_have_named_share_one_check_even_if_they_are_gone(string keys, int gone)
+    public async Task Fallback_databases_share_one_check_even_if_they_do_not_exist(string keys, int missing)
     {
         await using var world = Start($"* = {Host} {keys}");
         foreach (var name in s_names)
-            world.Login(database: name).Leave();
-        world.Database.Databases = s_names[gone..];
+            world.Login(database: name).Terminate();
+        world.Database.Databases = s_names[missing..];
         world.AdvanceSeconds(10);
 
         Assert.InRange(LoginsInTenSeconds(world), 9, 11);
-        Assert.Empty(Down(world));
+        Assert.Empty(GetDownDatabases(world));
         world.AssertClean();
     }
 
@@ -34,9 +34,9 @@ public sealed class SharedCheckTests
     [InlineData("check_user=alice", 1)]
     [InlineData("check_user=alice target_session_attrs=primary", 1)]
     [InlineData("check_user=bob", 2)]
-    public async Task Entries_share_a_check_for_each_login(string ofFirst, int checks)
+    public async Task Entries_share_a_check_for_each_login(string firstKeys, int checks)
     {
-        await using var world = Start($"first = {Check} {ofFirst}\n{Entries()}");
+        await using var world = Start($"first = {Check} {firstKeys}\n{Entries()}");
 
         Assert.InRange(LoginsInTenSeconds(world), 9 * checks, 11 * checks);
         world.AssertClean();
@@ -57,36 +57,36 @@ public sealed class SharedCheckTests
     [InlineData(null)]
     [InlineData(SqlState.CannotConnectNow)]
     [InlineData(SqlState.TooManyConnections)]
-    public async Task All_databases_follow_their_host_at_once(string? refusal)
+    public async Task All_databases_follow_their_host_at_once(string? rejection)
     {
         await using var world = Start(Entries());
-        if (refusal is null)
+        if (rejection is null)
             world.Database.StopListening();
         else
-            world.Database.Refusal = ErrorFields.Fatal(refusal, "not now");
+            world.Database.Rejection = ErrorFields.Fatal(rejection, "not now");
         world.AdvanceSeconds(2.2);
-        Assert.Equal(s_names, Down(world));
+        Assert.Equal(s_names, GetDownDatabases(world));
 
-        world.Database.Refusal = null;
-        if (refusal is null)
+        world.Database.Rejection = null;
+        if (rejection is null)
             world.Database.Start();
         world.AdvanceSeconds(1.1);
-        Assert.Empty(Down(world));
+        Assert.Empty(GetDownDatabases(world));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_database_that_refuses_the_check_is_down_alone()
+    public async Task A_database_that_rejects_the_check_is_down_alone()
     {
         await using var world = Start(Entries());
         world.Database.Databases = s_names[1..];
         world.AdvanceSeconds(11);
-        Assert.Equal(["d0"], Down(world));
-        Assert.All(s_names[1..], name => Assert.Equal(0, MemberOf(world, name).Machine!.Report.Failures));
+        Assert.Equal(["d0"], GetDownDatabases(world));
+        Assert.All(s_names[1..], name => Assert.Equal(0, GetTarget(world, name).Health!.Report.Failures));
 
         world.Database.Databases = null;
         world.AdvanceSeconds(1.1);
-        Assert.Empty(Down(world));
+        Assert.Empty(GetDownDatabases(world));
         world.AssertClean();
     }
 
@@ -105,7 +105,7 @@ public sealed class SharedCheckTests
         world.Database.Secrets["alice"] = World.Password;
         world.AdvanceSeconds(20);
 
-        Assert.Equal(["bad"], Down(world));
+        Assert.Equal(["bad"], GetDownDatabases(world));
         world.AssertClean();
     }
 
@@ -138,12 +138,12 @@ public sealed class SharedCheckTests
         return world.Database.LoginCount - before;
     }
 
-    private static Member MemberOf(World world, string name) =>
-        world.Pools.Catalog.Databases.Single(database => database.Name == name).Targets!.Members[0];
+    private static TargetState GetTarget(World world, string name) =>
+        world.Pools.Registry.Databases.Single(database => database.Name == name).Targets!.Members[0];
 
-    private static string[] Down(World world) =>
+    private static string[] GetDownDatabases(World world) =>
         [
-            .. from database in world.Pools.Catalog.Databases
+            .. from database in world.Pools.Registry.Databases
             where database.Targets is { Members: [{ IsUp: false }] }
             orderby database.Name
             select database.Name,

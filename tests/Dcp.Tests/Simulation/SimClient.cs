@@ -9,19 +9,19 @@ namespace Dcp.Tests.Simulation;
 
 /// <summary>
 /// A client of the pooler, on the reactor outside. It may be used from the test's thread, which runs the transport in
-/// between (<see cref="Ask"/>), or by an async method on that reactor (<see cref="AnswerAsync"/>).
+/// between (<see cref="Execute"/>), or by an async method on that reactor (<see cref="ReadResponseAsync"/>).
 /// </summary>
 internal sealed class SimClient : IConnectionOwner, IDisposable
 {
-    private const int LongestMessage = 64 * 1024 * 1024;
+    private const int MaxMessageLength = 64 * 1024 * 1024;
 
     private readonly World _world;
     private readonly Signal _signal;
-    private readonly MessageAssembler _assembler = new(LongestMessage);
-    private readonly Queue<Answer> _answers = new();
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
+    private readonly Queue<SimResponse> _responses = new();
     private BackendLogin? _login;
     private bool _paused;
-    private int _half;
+    private int _partialLength;
 
     internal SimClient(World world, Connection connection)
     {
@@ -48,22 +48,22 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     /// <summary>The version that the startup packet asks for, and what came of it.</summary>
     internal int Protocol { get; set; } = StartupCode.Protocol30;
 
-    internal (int Version, IReadOnlyList<string> UnknownOptions) Agreed => (_login!.Version, _login.UnknownOptions);
+    internal (int Version, IReadOnlyList<string> UnknownOptions) Negotiated => (_login!.Version, _login.UnknownOptions);
 
     internal int ProcessId => _login!.ProcessId;
 
     internal ReadOnlyMemory<byte> CancelKey => _login!.CancelKey;
 
-    /// <summary>The received part of the next answer.</summary>
-    internal Answer Current { get; private set; } = new();
+    /// <summary>The received part of the next response.</summary>
+    internal SimResponse Current { get; private set; } = new();
 
-    internal int Answers => _answers.Count;
+    internal int ResponseCount => _responses.Count;
 
     /// <summary>Every message from now on, as text, if the test sets a list.</summary>
     internal List<string>? Transcript { get; set; }
 
     /// <summary>The last message that began has come as far as this, header included, and no further.</summary>
-    internal bool HasHalfMessage(int bytes) => _half == bytes;
+    internal bool HasPartialMessage(int bytes) => _partialLength == bytes;
 
     /// <summary>Received notifications.</summary>
     internal List<(int ProcessId, string Channel, string Payload)> Notifications { get; } = [];
@@ -94,7 +94,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     }
 
     internal void Send(Action<IBufferWriter<byte>> write) =>
-        On(() =>
+        RunOnReactor(() =>
         {
             write(Connection);
             Connection.Flush();
@@ -103,20 +103,20 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     internal void SendBytes(ReadOnlySpan<byte> bytes)
     {
         var copy = bytes.ToArray();
-        On(() =>
+        RunOnReactor(() =>
         {
             Connection.Write(copy);
             Connection.Flush();
         });
     }
 
-    /// <summary>Runs the world until it rests.</summary>
+    /// <summary>Runs the world until it is idle.</summary>
     internal void Run() => _world.Run();
 
-    internal void Query(string sql) => Send(output => FrontendMessages.WriteQuery(output, sql));
+    internal void SendQuery(string sql) => Send(output => FrontendMessages.WriteQuery(output, sql));
 
     /// <summary>Parse, Bind, Describe and Execute of an unnamed statement, and Sync.</summary>
-    internal void Extended(string sql, params string[] values) =>
+    internal void SendExtended(string sql, params string[] values) =>
         Send(output =>
         {
             FrontendMessages.WriteParse(output, "", sql);
@@ -126,26 +126,26 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
             FrontendMessages.WriteSync(output);
         });
 
-    /// <summary>Sends a query, runs the transport, and takes the answer.</summary>
-    internal Answer Ask(string sql)
+    /// <summary>Sends a query, runs the transport, and takes the response.</summary>
+    internal SimResponse Execute(string sql)
     {
-        Query(sql);
+        SendQuery(sql);
         _world.Run();
-        return Take();
+        return ReadResponse();
     }
 
-    internal Answer AskExtended(string sql, params string[] values)
+    internal SimResponse ExecuteExtended(string sql, params string[] values)
     {
-        Extended(sql, values);
+        SendExtended(sql, values);
         _world.Run();
-        return Take();
+        return ReadResponse();
     }
 
     /// <summary>The oldest answer, which must have come.</summary>
-    internal Answer Take()
+    internal SimResponse ReadResponse()
     {
-        if (_answers.TryDequeue(out var answer))
-            return answer;
+        if (_responses.TryDequeue(out var response))
+            return response;
         Assert.Fail(
             Fatal is { } fatal
                 ? $"instead of an answer came {fatal}"
@@ -154,29 +154,29 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         return null!;
     }
 
-    /// <summary>Time limit of <see cref="AnswerAsync"/> and <see cref="LoggedInAsync"/>.</summary>
-    internal TimeSpan Patience { get; set; } = TimeSpan.FromMinutes(1);
+    /// <summary>Time limit of <see cref="ReadResponseAsync"/> and <see cref="WaitForLoginAsync"/>.</summary>
+    internal TimeSpan ResponseTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The next answer, or null when the connection or our patience ended before it. For an async method on the
+    /// The next response, or null when the connection or our timeout ended before it. For an async method on the
     /// client's reactor.
     /// </summary>
-    internal async Task<Answer?> AnswerAsync() =>
-        await UntilAsync(() => _answers.Count > 0) ? _answers.Dequeue() : null;
+    internal async Task<SimResponse?> ReadResponseAsync() =>
+        await WaitUntilAsync(() => _responses.Count > 0) ? _responses.Dequeue() : null;
 
-    /// <summary>Waits for the end of the login: true when it succeeded. As <see cref="AnswerAsync"/>.</summary>
-    internal Task<bool> LoggedInAsync() => UntilAsync(() => IsReady);
+    /// <summary>Waits for the end of the login: true when it succeeded. As <see cref="ReadResponseAsync"/>.</summary>
+    internal Task<bool> WaitForLoginAsync() => WaitUntilAsync(() => IsReady);
 
-    /// <summary>Lets time pass. As <see cref="AnswerAsync"/>.</summary>
-    internal async Task PassAsync(TimeSpan time)
+    /// <summary>Lets time pass. As <see cref="ReadResponseAsync"/>.</summary>
+    internal async Task DelayAsync(TimeSpan time)
     {
-        var over = false;
+        var isDue = false;
         Connection.Reactor.Schedule(time, () =>
         {
-            over = true;
+            isDue = true;
             _signal.Set();
         });
-        while (!over)
+        while (!isDue)
             await _signal.WaitAsync();
     }
 
@@ -184,7 +184,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     internal void Pause() => _paused = true;
 
     internal void Resume() =>
-        On(() =>
+        RunOnReactor(() =>
         {
             _paused = false;
             Read();
@@ -194,8 +194,8 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     /// Sends Terminate and closes the connection. This is also necessary if the other side has closed its direction,
     /// because it would not learn of the end otherwise.
     /// </summary>
-    internal void Leave() =>
-        On(() =>
+    internal void Terminate() =>
+        RunOnReactor(() =>
         {
             if (Connection.IsClosed)
                 return;
@@ -206,16 +206,16 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         });
 
     /// <summary>Is gone without a word.</summary>
-    internal void Vanish() =>
-        On(() =>
+    internal void Abort() =>
+        RunOnReactor(() =>
         {
             Connection.Abort();
             _signal.Set();
         });
 
-    /// <summary>Ends the connection in order, but without goodbye.</summary>
+    /// <summary>Ends the connection in order, but without Terminate.</summary>
     internal void Close() =>
-        On(() =>
+        RunOnReactor(() =>
         {
             Connection.Close();
             _signal.Set();
@@ -231,26 +231,26 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         _signal.Set();
     }
 
-    private async Task<bool> UntilAsync(Func<bool> condition)
+    private async Task<bool> WaitUntilAsync(Func<bool> condition)
     {
-        var over = false;
-        var timer = Connection.Reactor.Schedule(Patience, () =>
+        var isDue = false;
+        var timer = Connection.Reactor.Schedule(ResponseTimeout, () =>
         {
-            over = true;
+            isDue = true;
             _signal.Set();
         });
-        while (!condition() && !IsClosed && !over)
+        while (!condition() && !IsClosed && !isDue)
             await _signal.WaitAsync();
         timer.Cancel();
         return condition();
     }
 
-    private void On(Action action)
+    private void RunOnReactor(Action action)
     {
         if (Connection.Reactor.IsCurrent)
             action();
         else
-            MemoryTransport.Within(Connection.Reactor, action);
+            MemoryTransport.RunInContext(Connection.Reactor, action);
     }
 
     private void Read()
@@ -259,9 +259,9 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         {
             var result = _assembler.Next(Connection.Input, out var consumed, out var type, out var body);
             if (result == AssembleResult.Message)
-                Take((BackendCode)type, body);
+                ReadResponse((BackendCode)type, body);
             Connection.Consume(consumed);
-            _half = result == AssembleResult.NeedMore ? _half + consumed : 0;
+            _partialLength = result == AssembleResult.NeedMore ? _partialLength + consumed : 0;
             if (result == AssembleResult.NeedMore)
                 return;
             Assert.Equal(AssembleResult.Message, result);
@@ -269,7 +269,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         }
     }
 
-    private void Take(BackendCode code, ReadOnlySpan<byte> body)
+    private void ReadResponse(BackendCode code, ReadOnlySpan<byte> body)
     {
         if (code == BackendCode.ParameterStatus)
         {
@@ -292,17 +292,21 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         Transcript?.Add($"{(char)code} {Encoding.Latin1.GetString(body).Replace('\0', '|')}");
         if (code == BackendCode.NotificationResponse)
         {
-            Assert.True(NotificationMessage.TryParse(body, out var told));
+            Assert.True(NotificationMessage.TryParse(body, out var parameter));
             Notifications.Add(
-                (told.ProcessId, Encoding.UTF8.GetString(told.Channel), Encoding.UTF8.GetString(told.Payload))
+                (
+                    parameter.ProcessId,
+                    Encoding.UTF8.GetString(parameter.Channel),
+                    Encoding.UTF8.GetString(parameter.Payload)
+                )
             );
             return;
         }
 
-        Current.Take(code, body);
+        Current.HandleMessage(code, body);
         if (!Current.IsComplete)
             return;
-        _answers.Enqueue(Current);
-        Current = new Answer();
+        _responses.Enqueue(Current);
+        Current = new SimResponse();
     }
 }

@@ -10,13 +10,13 @@ public sealed class SlowStatementTests
     {
         await using var world = World.Start(Settings);
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 900");
+        one.SendQuery("sleep 900");
         world.AdvanceSeconds(2);
         Assert.Empty(Slow(world));
 
-        one.Query("sleep 2000");
+        one.SendQuery("sleep 2000");
         world.Run();
-        two.Extended("sleep 500");
+        two.SendExtended("sleep 500");
         world.AdvanceSeconds(4);
 
         Assert.Equal(
@@ -35,7 +35,7 @@ public sealed class SlowStatementTests
         await using var world = World.Start(Settings);
         var client = world.Login();
         client.Pause();
-        client.Query("rows 1 3000000");
+        client.SendQuery("rows 1 3000000");
         world.AdvanceSeconds(3);
         client.Resume();
         world.Run();
@@ -52,15 +52,15 @@ public sealed class SlowStatementTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("sleep 2000");
+        client.SendQuery("sleep 2000");
         world.AdvanceSeconds(3);
         Assert.Empty(Slow(world));
         world.Reload(new WorldOptions { Settings = Settings });
-        client.Query("sleep 2000");
+        client.SendQuery("sleep 2000");
         world.AdvanceSeconds(3);
         Assert.Single(Slow(world));
         world.Reload(new WorldOptions());
-        client.Query("sleep 2000");
+        client.SendQuery("sleep 2000");
         world.AdvanceSeconds(3);
 
         Assert.Single(Slow(world));

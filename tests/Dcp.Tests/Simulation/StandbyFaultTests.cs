@@ -3,7 +3,7 @@ using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
-using static Dcp.Tests.Simulation.ReadsWorld;
+using static Dcp.Tests.Simulation.ReadRoutingWorld;
 
 namespace Dcp.Tests.Simulation;
 
@@ -16,21 +16,21 @@ public sealed class StandbyFaultTests
     public async Task A_standby_that_has_crashed_is_not_trusted_with_its_old_position(string reads)
     {
         await using var world = Start(reads, out var standby);
-        Reach(world.Database, 200);
-        Reach(standby, 200);
+        AdvanceWal(world.Database, 200);
+        AdvanceWal(standby, 200);
         var client = Login(world);
-        Assert.Null(client.Ask(Read).Error);
+        Assert.Null(client.Execute(ReadSql).Error);
         standby.Stop();
-        Reach(standby, 100);
+        AdvanceWal(standby, 100);
         standby.Start();
         for (var i = 0; i < 5; i++, world.AdvanceSeconds(0.1))
-            Assert.Null(Wait(world, client, Read).Error);
-        Assert.Equal((5, 1), Count(world, standby, "values"));
+            Assert.Null(ExecuteAndWait(world, client, ReadSql).Error);
+        Assert.Equal((5, 1), CountExecuted(world, standby, "values"));
 
-        Reach(standby, 200);
+        AdvanceWal(standby, 200);
         world.AdvanceSeconds(1.2);
-        Assert.Null(Wait(world, client, Read).Error);
-        Assert.Equal((5, 2), Count(world, standby, "values"));
+        Assert.Null(ExecuteAndWait(world, client, ReadSql).Error);
+        Assert.Equal((5, 2), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -39,9 +39,9 @@ public sealed class StandbyFaultTests
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        Reach(standby, 50);
-        Assert.Null(Wait(world, client, Read).Error);
-        Assert.Equal((1, 0), Count(world, standby, "values"));
+        AdvanceWal(standby, 50);
+        Assert.Null(ExecuteAndWait(world, client, ReadSql).Error);
+        Assert.Equal((1, 0), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -51,21 +51,21 @@ public sealed class StandbyFaultTests
         await using var world = Start("statement", out var standby);
         var client = Login(world);
         standby.LoginDelay = TimeSpan.FromMilliseconds(50);
-        client.Query(Read);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.06);
-        Assert.Null(client.Take().Error);
-        Assert.Equal((0, 1), Count(world, standby, "values"));
+        Assert.Null(client.ReadResponse().Error);
+        Assert.Equal((0, 1), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_standby_of_another_cluster_is_refused()
+    public async Task A_standby_of_another_cluster_is_rejected()
     {
         await using var world = Start("statement", out var standby);
-        standby.Schema.Log = new LogPosition(true, 5000, 1) { System = 7 };
+        standby.Schema.Wal = new WalPosition(true, 5000, 1) { SystemId = 7 };
         var client = Login(world);
-        Assert.Null(client.Ask(Read).Error);
-        Assert.Equal((1, 0), Count(world, standby, "values"));
+        Assert.Null(client.Execute(ReadSql).Error);
+        Assert.Equal((1, 0), CountExecuted(world, standby, "values"));
         Assert.Equal(1, world.Log.Count("standby of another cluster"));
         world.AssertClean();
     }
@@ -82,20 +82,20 @@ public sealed class StandbyFaultTests
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        Assert.Null(client.Ask(Read).Error);
+        Assert.Null(client.Execute(ReadSql).Error);
         if (isInTransaction)
-            Assert.Null(client.Ask("begin read only").Error);
+            Assert.Null(client.Execute("begin read only").Error);
         standby.Stall(true);
         if (isExtended)
-            client.Extended(Read);
+            client.SendExtended(ReadSql);
         else
-            client.Query(Read);
+            client.SendQuery(ReadSql);
         world.AdvanceSeconds(1.5);
-        var answer = client.Take();
-        Assert.Null(answer.Error);
-        Assert.Equal(isInTransaction ? TransactionStatus.InTransaction : TransactionStatus.Idle, answer.Status);
-        Assert.Equal((1, 1), Count(world, standby, "values"));
-        Assert.Null(client.Ask("commit").Error);
+        var response = client.ReadResponse();
+        Assert.Null(response.Error);
+        Assert.Equal(isInTransaction ? TransactionStatus.InTransaction : TransactionStatus.Idle, response.Status);
+        Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
+        Assert.Null(client.Execute("commit").Error);
         standby.Stall(false);
         world.AssertClean();
     }
@@ -105,13 +105,13 @@ public sealed class StandbyFaultTests
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        Assert.Null(client.Ask(Read).Error);
-        Assert.Null(client.Ask("set application_name to 'other'").Error);
+        Assert.Null(client.Execute(ReadSql).Error);
+        Assert.Null(client.Execute("set application_name to 'other'").Error);
         standby.Stall(true);
-        client.Query(Read);
+        client.SendQuery(ReadSql);
         world.AdvanceSeconds(1.5);
-        Assert.Null(client.Take().Error);
-        Assert.Equal((1, 1), Count(world, standby, "values"));
+        Assert.Null(client.ReadResponse().Error);
+        Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
         standby.Stall(false);
         world.AssertClean();
     }
@@ -128,11 +128,11 @@ public sealed class StandbyFaultTests
         var entry = "app = host=10.0.0.1,10.0.0.2,10.0.0.3 check_user=alice reads=statement";
         Assert.Empty(world.Reload(new WorldOptions { Databases = entry }) ?? []);
         var clients = Enumerable.Range(0, 6).Select(_ => Login(world)).ToArray();
-        var targets = world.Pooler.Host.Catalog.Find("app")!.Targets!;
-        targets.Set("10.0.0.3", AdminState.Maint, null);
+        var targets = world.Pooler.Host.Registry.Find("app")!.Targets!;
+        targets.TrySetAdmin("10.0.0.3", AdminState.Maint, null);
         Assert.Equal((6, 0), ReadAll());
 
-        targets.Set("10.0.0.3", AdminState.Ready, null);
+        targets.TrySetAdmin("10.0.0.3", AdminState.Ready, null);
         world.AdvanceSeconds(0.2);
         Assert.Equal((3, 3), ReadAll());
         world.AssertClean();
@@ -141,21 +141,21 @@ public sealed class StandbyFaultTests
         {
             first.Executed.Clear();
             second.Executed.Clear();
-            Assert.All(clients, client => Assert.Null(client.Ask(Read).Error));
-            return (first.ExecutedOf("values").Count(), second.ExecutedOf("values").Count());
+            Assert.All(clients, client => Assert.Null(client.Execute(ReadSql).Error));
+            return (first.GetExecuted("values").Count(), second.GetExecuted("values").Count());
         }
     }
 
     [Fact]
-    public async Task Hosts_that_refuse_to_tell_their_positions_are_named_once_and_leave_the_pool_whole()
+    public async Task Hosts_that_reject_the_WAL_poll_are_reported_once_and_leave_the_pool_intact()
     {
         await using var world = Start("declared", out var standby);
-        world.Database.Schema.Log = standby.Schema.Log = null;
+        world.Database.Schema.Wal = standby.Schema.Wal = null;
         var clients = Enumerable.Range(0, 4).Select(_ => Login(world)).ToArray();
         for (var i = 0; i < 120; i++, world.AdvanceSeconds(1))
         {
-            Assert.All(clients, client => Assert.Null(client.Ask("begin read only").Error));
-            Assert.All(clients, client => Assert.Null(client.Ask("commit").Error));
+            Assert.All(clients, client => Assert.Null(client.Execute("begin read only").Error));
+            Assert.All(clients, client => Assert.Null(client.Execute("commit").Error));
         }
 
         Assert.Equal(2, world.Log.Count("does not report its WAL position: syntax error"));
@@ -174,20 +174,20 @@ public sealed class StandbyFaultTests
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
-        foreach (var ask in (Func<string, Answer>[])[client.Ask, text => client.AskExtended(text)])
+        foreach (var execute in (Func<string, SimResponse>[])[client.Execute, text => client.ExecuteExtended(text)])
         {
             world.Database.Conflicts["b"] = 9;
             world.Database.Executed.Clear();
-            Assert.Null(ask("begin read only").Error);
-            Assert.Null(ask("set transaction isolation level repeatable read").Error);
+            Assert.Null(execute("begin read only").Error);
+            Assert.Null(execute("set transaction isolation level repeatable read").Error);
 
-            Assert.Empty(world.Database.ExecutedOf("begin"));
-            var answer = ask(sql);
-            Assert.Equal((null, TransactionStatus.InTransaction), (answer.Error, answer.Status));
+            Assert.Empty(world.Database.GetExecuted("begin"));
+            var response = execute(sql);
+            Assert.Equal((null, TransactionStatus.InTransaction), (response.Error, response.Status));
 
-            Assert.Equal("COMMIT", ask("commit").Tag);
+            Assert.Equal("COMMIT", execute("commit").Tag);
             Assert.Contains("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY", world.Database.Queries);
-            Assert.Single(world.Database.ExecutedOf("commit"));
+            Assert.Single(world.Database.GetExecuted("commit"));
         }
 
         world.AssertClean();
@@ -198,27 +198,27 @@ public sealed class StandbyFaultTests
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
-        Assert.Null(client.Ask("begin read only").Error);
-        Reach(world.Database, 200);
-        Assert.Equal(TransactionStatus.InTransaction, Wait(world, client, Read).Status);
-        Assert.Equal("COMMIT", client.Ask("commit").Tag);
-        Assert.Equal((1, 0), Count(world, standby, "values"));
-        Assert.Equal((0, 1), (Places(world, ReadPlace.Standby), Places(world, ReadPlace.Wrote)));
+        Assert.Null(client.Execute("begin read only").Error);
+        AdvanceWal(world.Database, 200);
+        Assert.Equal(TransactionStatus.InTransaction, ExecuteAndWait(world, client, ReadSql).Status);
+        Assert.Equal("COMMIT", client.Execute("commit").Tag);
+        Assert.Equal((1, 0), CountExecuted(world, standby, "values"));
+        Assert.Equal((0, 1), (CountRoutes(world, RouteReason.Standby), CountRoutes(world, RouteReason.ReadYourWrites)));
         world.AssertClean();
     }
 
     [Theory]
-    [InlineData(Read)]
+    [InlineData(ReadSql)]
     [InlineData("fail 22012")]
     public async Task A_write_behind_the_end_of_a_read_only_transaction_runs_on_the_primary(string sql)
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
-        Assert.Null(client.Ask("begin read only").Error);
-        client.Ask(sql);
-        var answer = client.Ask("commit; update a 0");
-        Assert.Equal((null, TransactionStatus.Idle), (answer.Error, answer.Status));
-        Assert.Equal((1, 0), Count(world, standby, "update"));
+        Assert.Null(client.Execute("begin read only").Error);
+        client.Execute(sql);
+        var response = client.Execute("commit; update a 0");
+        Assert.Equal((null, TransactionStatus.Idle), (response.Error, response.Status));
+        Assert.Equal((1, 0), CountExecuted(world, standby, "update"));
         world.AssertClean();
     }
 }

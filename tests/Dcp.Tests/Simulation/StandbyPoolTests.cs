@@ -16,7 +16,7 @@ public sealed class StandbyPoolTests
         ReadOnStandby(world);
         Assert.Equal(["app", "app@10.0.0.2"], Names(world));
 
-        Assert.Null(world.Reload(Options("10.0.0.1,10.0.0.3")));
+        Assert.Null(world.Reload(CreateOptions("10.0.0.1,10.0.0.3")));
         ReadOnStandby(world);
         Assert.Equal(["app", "app@10.0.0.3"], Names(world));
         world.AssertClean();
@@ -28,12 +28,12 @@ public sealed class StandbyPoolTests
         await using var world = Start("10.0.0.1,10.0.0.2");
         AddStandby(world, "10.0.0.2");
         ReadOnStandby(world);
-        Assert.Null(world.Reload(Options("10.0.0.1,10.0.0.2", "max_host_connections = 4")));
+        Assert.Null(world.Reload(CreateOptions("10.0.0.1,10.0.0.2", "max_host_connections = 4")));
 
-        var host = Assert.Single(world.Pooler.Host.Catalog.Hosts.All);
-        Assert.Equal(2, host.Budget.Taken);
+        var host = Assert.Single(world.Pooler.Host.Registry.HostLimits.All);
+        Assert.Equal(2, host.Total.Count);
         world.AssertClean();
-        Assert.Equal(0, host.Budget.Taken);
+        Assert.Equal(0, host.Total.Count);
     }
 
     [Fact]
@@ -43,14 +43,14 @@ public sealed class StandbyPoolTests
         AddStandby(world, "10.0.0.2");
         ReadOnStandby(world);
         var pool = world.Pools.All.First(pool => pool.Database.Name == "app");
-        var usual = pool.Settings.ServerCheckDelay;
+        var originalDelay = pool.Settings.ServerCheckDelay;
         world.Database.Stop();
         world.AdvanceSeconds(30);
         Assert.Equal(TimeSpan.Zero, pool.Settings.ServerCheckDelay);
 
         world.Database.Start();
         world.AdvanceSeconds(30);
-        Assert.Equal(usual, pool.Settings.ServerCheckDelay);
+        Assert.Equal(originalDelay, pool.Settings.ServerCheckDelay);
         world.AssertClean();
     }
 
@@ -61,20 +61,20 @@ public sealed class StandbyPoolTests
         AddStandby(world, "10.0.0.2");
         ReadOnStandby(world);
         world.Login();
-        world.Database.Schema.Log = new LogPosition(false, 200, 1);
+        world.Database.Schema.Wal = new WalPosition(false, 200, 1);
         world.AdvanceSeconds(30);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is too far behind the primary"));
 
         var options = new WorldOptions { Databases = "app = host=10.0.0.1,10.0.0.2 target_session_attrs=standby" };
         Assert.Null(world.Reload(options));
         world.AdvanceSeconds(1);
-        var client = world.Join("bob");
+        var client = world.BeginLogin("bob");
         world.AdvanceSeconds(1);
         Assert.True(client.IsReady);
         world.AssertClean();
     }
 
-    private static WorldOptions Options(string hosts, string settings = "") =>
+    private static WorldOptions CreateOptions(string hosts, string settings = "") =>
         new()
         {
             Databases = $"app = host={hosts} check_user=alice reads=declared check=tcp inter=1s",
@@ -83,7 +83,7 @@ public sealed class StandbyPoolTests
 
     private static World Start(string hosts)
     {
-        var world = World.Start(Options(hosts));
+        var world = World.Start(CreateOptions(hosts));
         SetRole(world.Database, isStandby: false);
         return world;
     }
@@ -94,9 +94,9 @@ public sealed class StandbyPoolTests
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
         database.ChecksOwners = false;
-        database.Defaults[TargetRole.Recovery] = isStandby ? "on" : "off";
+        database.Defaults[TargetRole.InHotStandby] = isStandby ? "on" : "off";
         database.Defaults[TargetRole.ReadOnlyDefault] = "off";
-        database.Schema.Log = new LogPosition(isStandby, 100, 1);
+        database.Schema.Wal = new WalPosition(isStandby, 100, 1);
     }
 
     private static void ReadOnStandby(World world)
@@ -104,11 +104,11 @@ public sealed class StandbyPoolTests
         world.AdvanceSeconds(10);
         var client = world.Login();
         world.AdvanceSeconds(1);
-        Assert.Null(client.Ask("echo ready").Error);
+        Assert.Null(client.Execute("echo ready").Error);
         world.AdvanceSeconds(1);
-        Assert.Null(client.Ask("begin read only").Error);
-        Assert.Null(client.Ask("commit").Error);
-        client.Leave();
+        Assert.Null(client.Execute("begin read only").Error);
+        Assert.Null(client.Execute("commit").Error);
+        client.Terminate();
         world.Run();
     }
 

@@ -20,14 +20,14 @@ public sealed class StartupResetTests
     {
         await using var world = World.Start($"pool_mode = {mode}\ndefault_pool_size = 1");
         var client = world.Login("alice", "app", ("DateStyle", "German"));
-        client.Ask("set DateStyle to 'ISO, MDY'");
+        client.Execute("set DateStyle to 'ISO, MDY'");
         Assert.Equal("ISO, MDY", client.Parameters["DateStyle"]);
         client.Transcript = [];
-        client.Ask(reset);
+        client.Execute(reset);
 
         Assert.Equal("German", client.Parameters["DateStyle"]);
         Assert.Equal('Z', client.Transcript[^1][0]);
-        Assert.Equal("German", client.Ask("show DateStyle").Row);
+        Assert.Equal("German", client.Execute("show DateStyle").Row);
         Assert.Equal("German", client.Parameters["DateStyle"]);
         world.AssertClean();
     }
@@ -41,18 +41,18 @@ public sealed class StartupResetTests
         var client = world.Login("alice", "app", ("DateStyle", "German"), ("options", "-c search_path=mine"));
         foreach (var reset in (string[])["reset all", "reset search_path", "set search_path to default", "discard all"])
         {
-            client.Ask("set search_path to other");
-            client.Query(reset);
-            client.Query("show search_path");
-            client.Query("begin");
-            client.Query("show search_path");
-            client.Query("commit");
+            client.Execute("set search_path to other");
+            client.SendQuery(reset);
+            client.SendQuery("show search_path");
+            client.SendQuery("begin");
+            client.SendQuery("show search_path");
+            client.SendQuery("commit");
             world.Run();
-            client.Take();
-            Assert.Equal("mine", client.Take().Row);
-            client.Take();
-            Assert.Equal("mine", client.Take().Row);
-            client.Take();
+            client.ReadResponse();
+            Assert.Equal("mine", client.ReadResponse().Row);
+            client.ReadResponse();
+            Assert.Equal("mine", client.ReadResponse().Row);
+            client.ReadResponse();
         }
 
         world.AssertClean();
@@ -70,20 +70,20 @@ public sealed class StartupResetTests
         foreach (var reset in (string[])["reset all", "reset search_path", "set search_path to default"])
         {
             client.Transcript = [];
-            client.Ask("set search_path to other");
-            var answer = client.Ask($"echo first;{reset};show search_path;;rows 3 400;show DateStyle;");
-            Assert.Equal(["first", "mine"], answer.Rows.Take(2));
-            Assert.Equal("German", answer.Rows[^1]);
-            Assert.Equal(7, answer.Rows.Count + 1);
+            client.Execute("set search_path to other");
+            var response = client.Execute($"echo first;{reset};show search_path;;rows 3 400;show DateStyle;");
+            Assert.Equal(["first", "mine"], response.Rows.Take(2));
+            Assert.Equal("German", response.Rows[^1]);
+            Assert.Equal(7, response.Rows.Count + 1);
             Assert.Equal(
                 [reset.StartsWith("set", StringComparison.Ordinal) ? "SET" : "RESET"],
-                answer.Tags.Where(tag => tag.EndsWith("SET", StringComparison.Ordinal))
+                response.Tags.Where(tag => tag.EndsWith("SET", StringComparison.Ordinal))
             );
             Assert.DoesNotContain(client.Transcript, message =>
                 message.Contains("dcp_restores", StringComparison.Ordinal)
             );
-            Assert.Equal("22012", client.Ask($"{reset};fail 22012;echo never").SqlState);
-            Assert.Equal("mine", client.Ask("show search_path").Row);
+            Assert.Equal("22012", client.Execute($"{reset};fail 22012;echo never").SqlState);
+            Assert.Equal("mine", client.Execute("show search_path").Row);
         }
 
         world.AssertClean();
@@ -101,21 +101,21 @@ public sealed class StartupResetTests
             ("TimeZone", "Asia/Tokyo"),
             ("options", "-c search_path=mine -c statement_timeout=7")
         );
-        client.Ask("set search_path to other");
-        client.Ask("set TimeZone to UTC");
-        client.Ask("reset statement_timeout");
-        Assert.Equal("other", client.Ask("show search_path").Row);
-        Assert.Equal("UTC", client.Ask("show TimeZone").Row);
-        Assert.Equal("7", client.Ask("show statement_timeout").Row);
-        client.Ask("begin");
-        client.Ask("reset statement_timeout");
-        Assert.Equal("other", client.Ask("show search_path").Row);
-        Assert.Equal("UTC", client.Ask("show TimeZone").Row);
-        Assert.Equal("7", client.Ask("show statement_timeout").Row);
-        client.Ask("reset search_path");
-        Assert.Equal("mine", client.Ask("show search_path").Row);
-        client.Ask("rollback");
-        Assert.Equal("other", client.Ask("show search_path").Row);
+        client.Execute("set search_path to other");
+        client.Execute("set TimeZone to UTC");
+        client.Execute("reset statement_timeout");
+        Assert.Equal("other", client.Execute("show search_path").Row);
+        Assert.Equal("UTC", client.Execute("show TimeZone").Row);
+        Assert.Equal("7", client.Execute("show statement_timeout").Row);
+        client.Execute("begin");
+        client.Execute("reset statement_timeout");
+        Assert.Equal("other", client.Execute("show search_path").Row);
+        Assert.Equal("UTC", client.Execute("show TimeZone").Row);
+        Assert.Equal("7", client.Execute("show statement_timeout").Row);
+        client.Execute("reset search_path");
+        Assert.Equal("mine", client.Execute("show search_path").Row);
+        client.Execute("rollback");
+        Assert.Equal("other", client.Execute("show search_path").Row);
         Assert.Equal("UTC", client.Parameters["TimeZone"]);
         world.AssertClean();
     }
@@ -126,18 +126,18 @@ public sealed class StartupResetTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login("alice", "app", ("DateStyle", "German")), world.Login());
-        one.Ask("set DateStyle to 'ISO, MDY'");
-        other.Ask("discard all");
-        Assert.Equal("SET", one.Ask("set search_path to mine").Tag);
-        Assert.Equal("ISO, MDY", one.Ask("show DateStyle").Row);
+        one.Execute("set DateStyle to 'ISO, MDY'");
+        other.Execute("discard all");
+        Assert.Equal("SET", one.Execute("set search_path to mine").Tag);
+        Assert.Equal("ISO, MDY", one.Execute("show DateStyle").Row);
         Assert.Equal("ISO, MDY", one.Parameters["DateStyle"]);
-        other.Ask("discard all");
-        one.Ask("reset search_path");
-        Assert.Equal("ISO, MDY", one.Ask("show DateStyle").Row);
-        other.Ask("discard all");
-        one.Ask("reset DateStyle");
-        Assert.Equal("German", one.Ask("show DateStyle").Row);
-        Assert.Equal("ISO, MDY", other.Ask("show DateStyle").Row);
+        other.Execute("discard all");
+        one.Execute("reset search_path");
+        Assert.Equal("ISO, MDY", one.Execute("show DateStyle").Row);
+        other.Execute("discard all");
+        one.Execute("reset DateStyle");
+        Assert.Equal("German", one.Execute("show DateStyle").Row);
+        Assert.Equal("ISO, MDY", other.Execute("show DateStyle").Row);
         world.AssertClean();
     }
 
@@ -146,32 +146,32 @@ public sealed class StartupResetTests
     {
         await using var world = World.Start("pool_mode = session\ndefault_pool_size = 1");
         var client = world.Login("alice", "app", ("DateStyle", "German"));
-        client.Ask("set DateStyle to 'ISO, MDY'");
-        client.Query("reset DateStyle;crash");
+        client.Execute("set DateStyle to 'ISO, MDY'");
+        client.SendQuery("reset DateStyle;crash");
         world.Run();
 
         Assert.True(client.IsClosed);
         Assert.Equal("08006", client.Fatal?.SqlState);
-        Assert.Equal("well", world.Login().Ask("echo well").Row);
+        Assert.Equal("well", world.Login().Execute("echo well").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task In_a_failed_transaction_nothing_is_given_before_it_is_over()
+    public async Task In_a_failed_transaction_nothing_is_restored_before_it_ends()
     {
         await using var world = World.Start("pool_mode = session\ndefault_pool_size = 1");
         var client = world.Login("alice", "app", ("DateStyle", "German"), ("options", "-c search_path=mine"));
-        client.Ask("begin");
-        client.Query("reset all;fail 22012");
-        client.Query("echo no");
-        client.Query("rollback");
-        client.Query("show search_path");
+        client.Execute("begin");
+        client.SendQuery("reset all;fail 22012");
+        client.SendQuery("echo no");
+        client.SendQuery("rollback");
+        client.SendQuery("show search_path");
         world.Run();
-        Assert.Equal("22012", client.Take().SqlState);
-        Assert.Equal("25P02", client.Take().SqlState);
-        client.Take();
-        Assert.Equal("mine", client.Take().Row);
-        Assert.Equal("German", client.Ask("show DateStyle").Row);
+        Assert.Equal("22012", client.ReadResponse().SqlState);
+        Assert.Equal("25P02", client.ReadResponse().SqlState);
+        client.ReadResponse();
+        Assert.Equal("mine", client.ReadResponse().Row);
+        Assert.Equal("German", client.Execute("show DateStyle").Row);
         world.AssertClean();
     }
 }

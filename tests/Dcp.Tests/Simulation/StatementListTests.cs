@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
-using Dcp.Server.Statements;
+using Dcp.Server.QueryStats;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
@@ -16,13 +16,13 @@ public sealed class StatementListTests
     {
         await using var world = World.Start(Settings);
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 900");
+        one.SendQuery("sleep 900");
         world.Run();
-        two.Query("sleep 100");
+        two.SendQuery("sleep 100");
         world.AdvanceSeconds(2);
-        one.Ask("rows 3 1");
-        one.Ask("rows 4 1");
-        one.Ask("fail 42P01");
+        one.Execute("rows 3 1");
+        one.Execute("rows 4 1");
+        one.Execute("fail 42P01");
 
         Assert.Equal(
             [
@@ -40,10 +40,10 @@ public sealed class StatementListTests
     {
         await using var world = World.Start(Settings);
         var (worker, one, two) = (world.Login(), world.Login(), world.Login());
-        worker.Query("sleep 900");
+        worker.SendQuery("sleep 900");
         world.Run();
-        one.Query("pid");
-        two.Query("pid");
+        one.SendQuery("pid");
+        two.SendQuery("pid");
         world.AdvanceSeconds(1);
 
         Assert.Equal(
@@ -69,7 +69,7 @@ public sealed class StatementListTests
             FrontendMessages.WriteSync(output);
         });
         world.AdvanceSeconds(1);
-        client.Ask("commit");
+        client.Execute("commit");
 
         Assert.Equal(["1 500 sleep ?", "1 0 commit"], Short(world));
         world.AssertClean();
@@ -77,7 +77,7 @@ public sealed class StatementListTests
 
     /// <summary>Npgsql sends BEGIN as a query of its own, together with the first statement.</summary>
     [Fact]
-    public async Task Requests_that_are_sent_together_are_counted_one_by_one()
+    public async Task Pipelined_requests_are_counted_one_by_one()
     {
         await using var world = World.Start(Settings);
         var client = world.Login();
@@ -136,7 +136,7 @@ public sealed class StatementListTests
     {
         await using var world = World.Start($"{Settings}\npool_mode = session");
         var client = world.Login();
-        for (var i = 0; i < 2 * NamedShapes.Most; i++)
+        for (var i = 0; i < 2 * FingerprintsByName.MaxNames; i++)
         {
             client.Send(output =>
             {
@@ -148,9 +148,9 @@ public sealed class StatementListTests
             world.Run();
         }
 
-        client.Leave();
+        client.Terminate();
         world.Run();
-        Assert.Equal([$"{2 * NamedShapes.Most} 0 echo ?"], Short(world));
+        Assert.Equal([$"{2 * FingerprintsByName.MaxNames} 0 echo ?"], Short(world));
         world.AssertClean();
     }
 
@@ -159,9 +159,9 @@ public sealed class StatementListTests
     {
         await using var world = World.Start($"{Settings}\nlog_slow_statements = 1");
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.AdvanceSeconds(5);
-        client.Vanish();
+        client.Abort();
         world.Run();
 
         Assert.StartsWith("app alice calls=1 total=5000 ", Assert.Single(List(world)), StringComparison.Ordinal);
@@ -174,7 +174,7 @@ public sealed class StatementListTests
     public async Task After_an_hour_a_call_is_forgotten()
     {
         await using var world = World.Start(Settings);
-        world.Login().Ask("echo 1");
+        world.Login().Execute("echo 1");
         world.AdvanceSeconds(54 * 60);
         Assert.Equal(["1 0 echo ?"], Short(world));
         world.AdvanceSeconds(6 * 60);
@@ -184,18 +184,18 @@ public sealed class StatementListTests
     }
 
     [Fact]
-    public async Task The_cheapest_statements_make_room_and_stay_in_the_sum()
+    public async Task The_cheapest_statements_are_evicted_and_stay_in_the_sum()
     {
-        const int shapes = StatementCosts.Most * 2;
+        const int shapes = QueryStatsTable.MaxEntries * 2;
         await using var world = World.Start(Settings);
         var client = world.Login();
-        client.Query("sleep 5000");
+        client.SendQuery("sleep 5000");
         world.AdvanceSeconds(6);
         for (var i = 0; i < shapes; i++)
-            client.Ask($"echo t{i}");
+            client.Execute($"echo t{i}");
         var list = Short(world);
 
-        Assert.InRange(list.Length, 2, StatementCosts.Most + 1);
+        Assert.InRange(list.Length, 2, QueryStatsTable.MaxEntries + 1);
         Assert.Equal("1 5000 sleep ?", list[0]);
         Assert.EndsWith("(others)", list[^1], StringComparison.Ordinal);
         Assert.Equal(shapes + 1, list.Sum(line => int.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture)));
@@ -210,7 +210,7 @@ public sealed class StatementListTests
     {
         await using var world = World.Start(Settings);
         var client = world.Login();
-        client.Query(copy);
+        client.SendQuery(copy);
         world.Run();
         byte[] query = [(byte)'Q', 0, 0, 0, 12, .. "secret1\0"u8];
         client.SendBytes([(byte)'d', 0, 0, 0, 5, 0]);
@@ -229,26 +229,26 @@ public sealed class StatementListTests
         world.Run();
         client.SendBytes([(byte)'c', 0, 0, 0, 4]);
         world.Run();
-        client.Take();
-        client.Ask("echo 1");
+        client.ReadResponse();
+        client.Execute("echo 1");
 
         Assert.Equal([$"1 {copy.Replace('1', '?')}", "1 echo ?"], Short(world, hasTimes: false).Order());
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_console_says_that_the_list_is_switched_off()
+    public async Task The_console_reports_that_the_list_is_switched_off()
     {
         await using var world = World.Start("admin_users = alice");
         var client = world.Login();
-        client.Ask("echo 1");
+        client.Execute("echo 1");
         var console = world.Login("alice", "pgbouncer");
         Assert.Equal(
             "track_statements is off, so no statements are tracked",
-            Assert.Single(console.Ask("SHOW STATEMENTS").Notices)
+            Assert.Single(console.Execute("SHOW STATEMENTS").Notices)
         );
-        console.Ask("SET track_statements = 1");
-        client.Ask("echo 2");
+        console.Execute("SET track_statements = 1");
+        client.Execute("echo 2");
 
         Assert.Equal(["1 0 echo ?"], Short(world));
         world.AssertClean();
@@ -282,8 +282,8 @@ public sealed class StatementListTests
     private static IEnumerable<string[]> Rows(World world)
     {
         var console = world.Login("alice", "pgbouncer");
-        var rows = console.Ask("SHOW STATEMENTS").Rows;
-        console.Leave();
+        var rows = console.Execute("SHOW STATEMENTS").Rows;
+        console.Terminate();
         return rows.Chunk(12);
     }
 }

@@ -11,29 +11,29 @@ public sealed class StreamTests
     /// Blocks that the two connections of a relay may hold: two inputs, and output up to the mark of congestion and one
     /// delivery more.
     /// </summary>
-    private const int MostBlocks = 16;
+    private const int MaxBlocks = 16;
 
     [Fact]
     public async Task A_huge_message_to_a_slow_client_is_streamed()
     {
         await using var world = World.Start();
         var client = world.Login();
-        var most = 0;
-        client.Activity = () => most = Math.Max(most, Rented(world));
+        var max = 0;
+        client.Activity = () => max = Math.Max(max, Rented(world));
         client.Pause();
-        client.Query($"rows 1 {Size}");
+        client.SendQuery($"rows 1 {Size}");
         world.Run();
-        Assert.InRange(Rented(world), 1, MostBlocks);
-        Assert.Equal(0, client.Answers);
-        for (var i = 0; i < 10_000 && client.Answers == 0; i++)
+        Assert.InRange(Rented(world), 1, MaxBlocks);
+        Assert.Equal(0, client.ResponseCount);
+        for (var i = 0; i < 10_000 && client.ResponseCount == 0; i++)
         {
             client.Resume();
             client.Pause();
             world.Run();
         }
 
-        Assert.Equal(Size, client.Take().Row.Length);
-        Assert.InRange(most, 1, MostBlocks);
+        Assert.Equal(Size, client.ReadResponse().Row.Length);
+        Assert.InRange(max, 1, MaxBlocks);
         Assert.Equal(0, Rented(world));
         world.AssertClean();
     }
@@ -44,15 +44,15 @@ public sealed class StreamTests
         await using var world = World.Start();
         var client = world.Login();
         world.Database.Stall(true);
-        client.Query("echo " + new string('x', Size));
+        client.SendQuery("echo " + new string('x', Size));
         world.AdvanceSeconds(1);
-        Assert.InRange(Rented(world), 1, MostBlocks);
-        Assert.Equal(0, client.Answers);
+        Assert.InRange(Rented(world), 1, MaxBlocks);
+        Assert.Equal(0, client.ResponseCount);
 
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal(Size, client.Take().Row.Length);
+        Assert.Equal(Size, client.ReadResponse().Row.Length);
         Assert.Equal(0, Rented(world));
         world.AssertClean();
     }
@@ -63,14 +63,14 @@ public sealed class StreamTests
         await using var world = World.Start();
         var client = world.Login();
         client.Pause();
-        client.Query("copy out 8192 1024");
+        client.SendQuery("copy out 8192 1024");
         world.Run();
-        Assert.InRange(Rented(world), 1, MostBlocks);
+        Assert.InRange(Rented(world), 1, MaxBlocks);
 
         client.Resume();
         world.Run();
 
-        Assert.Equal(Size, client.Take().CopyBytes);
+        Assert.Equal(Size, client.ReadResponse().CopyBytes);
         world.AssertClean();
     }
 
@@ -79,34 +79,34 @@ public sealed class StreamTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Query("copy in");
+        client.SendQuery("copy in");
         world.Run();
         world.Database.Stall(true);
         for (var i = 0; i < 8192; i++)
             client.Send(output => FrontendMessages.WriteCopyData(output, new byte[1024]));
         client.Send(FrontendMessages.WriteCopyDone);
         world.Run();
-        Assert.InRange(Rented(world), 1, MostBlocks);
+        Assert.InRange(Rented(world), 1, MaxBlocks);
 
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal($"COPY {Size}", client.Take().Tag);
+        Assert.Equal($"COPY {Size}", client.ReadResponse().Tag);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_that_never_reads_keeps_nobody_else_from_anything()
+    public async Task A_client_that_never_reads_blocks_no_other_client()
     {
         await using var world = World.Start("default_pool_size = 2");
-        var (deaf, other) = (world.Login(), world.Login());
-        deaf.Pause();
-        deaf.Query($"rows 1 {Size}");
+        var (nonReader, other) = (world.Login(), world.Login());
+        nonReader.Pause();
+        nonReader.SendQuery($"rows 1 {Size}");
         world.Run();
         for (var i = 0; i < 10; i++)
-            Assert.Equal($"{i}", other.Ask($"echo {i}").Row);
+            Assert.Equal($"{i}", other.Execute($"echo {i}").Row);
 
-        deaf.Vanish();
+        nonReader.Abort();
         world.Run();
 
         Assert.Equal(0, Rented(world));
@@ -115,23 +115,23 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task Both_ways_full_at_the_same_time_come_to_an_end()
+    public async Task Full_buffers_in_both_directions_cause_no_deadlock()
     {
         await using var world = World.Start();
         var client = world.Login();
         client.Pause();
         for (var i = 0; i < 200; i++)
         {
-            client.Query("rows 10 10000");
-            client.Query("echo " + new string('x', 10_000));
+            client.SendQuery("rows 10 10000");
+            client.SendQuery("echo " + new string('x', 10_000));
         }
 
         world.Run();
-        Assert.InRange(Rented(world), 1, MostBlocks);
+        Assert.InRange(Rented(world), 1, MaxBlocks);
         client.Resume();
         world.Run();
 
-        Assert.Equal(400, client.Answers);
+        Assert.Equal(400, client.ResponseCount);
         world.AssertClean();
     }
 
@@ -140,11 +140,11 @@ public sealed class StreamTests
     {
         await using var world = World.Start("max_client_conn = 1000");
         for (var i = 0; i < 200; i++)
-            world.Login().Ask("echo once");
+            world.Login().Execute("echo once");
 
         Assert.Equal(0, Rented(world));
         world.AssertClean();
     }
 
-    private static int Rented(World world) => world.Network.Reactors.Sum(reactor => reactor.Blocks.Rented);
+    private static int Rented(World world) => world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount);
 }

@@ -9,32 +9,32 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("default_pool_size = 1\nquery_wait_timeout = 2");
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
-        one.Query("sleep 4000");
+        one.SendQuery("sleep 4000");
         world.Run();
-        two.Query("echo two");
+        two.SendQuery("echo two");
         world.AdvanceSeconds(1.9);
         Assert.False(two.IsClosed);
         world.AdvanceSeconds(0.5);
-        three.Query("echo three");
+        three.SendQuery("echo three");
         world.AdvanceSeconds(1.7);
 
         Assert.Equal(("53300", "query_wait_timeout"), (two.Fatal?.SqlState, two.Fatal?.Message));
-        Assert.Empty(world.Database.ExecutedOf("echo two"));
-        Assert.Equal("slept", one.Take().Row);
-        Assert.Equal("three", three.Take().Row);
+        Assert.Empty(world.Database.GetExecuted("echo two"));
+        Assert.Equal("slept", one.ReadResponse().Row);
+        Assert.Equal("three", three.ReadResponse().Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_that_waits_in_vain_learns_why_the_database_refuses_logins()
+    public async Task A_client_that_waits_in_vain_learns_why_the_database_rejects_logins()
     {
         await using var world = World.Start("query_wait_timeout = 2");
         var client = world.Login();
-        client.Ask("echo in");
-        world.Database.Refusal = ErrorFields.Fatal("53300", "too many connections for role \"alice\"");
+        client.Execute("echo in");
+        world.Database.Rejection = ErrorFields.Fatal("53300", "too many connections for role \"alice\"");
         world.Pool().Pool.CloseAll("the test wants none");
-        client.Query("echo out");
+        client.SendQuery("echo out");
         world.AdvanceSeconds(3);
 
         Assert.Equal("query_wait_timeout", client.Fatal?.Message);
@@ -50,17 +50,17 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("idle_transaction_timeout = 2");
         var (one, other) = (world.Login(), world.Login());
-        other.Ask("echo other");
-        one.Ask("begin");
+        other.Execute("echo other");
+        one.Execute("begin");
         for (var i = 0; i < 3; i++)
         {
             world.AdvanceSeconds(1.5);
-            Assert.Equal("busy", one.Ask("echo busy").Row);
+            Assert.Equal("busy", one.Execute("echo busy").Row);
         }
 
-        one.Query("sleep 5000");
+        one.SendQuery("sleep 5000");
         world.AdvanceSeconds(6);
-        Assert.Equal("slept", one.Take().Row);
+        Assert.Equal("slept", one.ReadResponse().Row);
         world.AdvanceSeconds(1.5);
 
         Assert.Equal(("25P03", "idle transaction timeout"), (one.Fatal?.SqlState, one.Fatal?.Message));
@@ -77,8 +77,8 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("idle_transaction_timeout = 2");
         var client = world.Login();
-        client.Ask("begin");
-        client.SendBytes(Written.Bytes(output => FrontendMessages.WriteQuery(output, "echo no"))[..bytes]);
+        client.Execute("begin");
+        client.SendBytes(MessageBytes.From(output => FrontendMessages.WriteQuery(output, "echo no"))[..bytes]);
         world.AdvanceSeconds(3);
 
         Assert.Equal("25P03", client.Fatal?.SqlState);
@@ -88,15 +88,15 @@ public sealed class TimeoutTests
     [Theory]
     [InlineData("transaction")]
     [InlineData("session")]
-    public async Task A_client_idle_for_longer_than_client_idle_timeout_is_sent_away(string mode)
+    public async Task A_client_idle_for_longer_than_client_idle_timeout_is_disconnected(string mode)
     {
         await using var world = World.Start($"client_idle_timeout = 3\npool_mode = {mode}");
         var client = world.Login();
         world.AdvanceSeconds(2.5);
-        Assert.Equal("busy", client.Ask("echo busy").Row);
-        client.Query("sleep 10000");
+        Assert.Equal("busy", client.Execute("echo busy").Row);
+        client.SendQuery("sleep 10000");
         world.AdvanceSeconds(12);
-        Assert.Equal("slept", client.Take().Row);
+        Assert.Equal("slept", client.ReadResponse().Row);
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1.5);
 
@@ -108,11 +108,11 @@ public sealed class TimeoutTests
     [Theory]
     [InlineData(0)]
     [InlineData(10)]
-    public async Task A_client_that_does_not_log_in_is_sent_away_after_client_login_timeout(int sent)
+    public async Task A_client_that_does_not_log_in_is_disconnected_after_client_login_timeout(int sent)
     {
         await using var world = World.Start("client_login_timeout = 4");
         var client = world.Connect();
-        client.SendBytes(Written.Startup("alice", "app")[..sent]);
+        client.SendBytes(MessageBytes.Startup("alice", "app")[..sent]);
         world.AdvanceSeconds(3.9);
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(0.4);
@@ -123,11 +123,11 @@ public sealed class TimeoutTests
     }
 
     [Fact]
-    public async Task A_client_that_does_not_give_its_password_is_sent_away_after_client_login_timeout()
+    public async Task A_client_that_does_not_give_its_password_is_disconnected_after_client_login_timeout()
     {
         await using var world = World.Start("client_login_timeout = 4\nauth_type = scram-sha-256");
         var client = world.Connect();
-        client.SendBytes(Written.Startup("alice", "app"));
+        client.SendBytes(MessageBytes.Startup("alice", "app"));
         world.AdvanceSeconds(4.3);
 
         Assert.Equal("client_login_timeout", client.Fatal?.Message);
@@ -139,7 +139,7 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("client_login_timeout = 4\nserver_connect_timeout = 15");
         world.Database.Behaviour = Scripted.LoginBehaviour.Silent;
-        var client = world.Join();
+        var client = world.BeginLogin();
         world.AdvanceSeconds(4.3);
 
         Assert.Equal("client_login_timeout", client.Fatal?.Message);
@@ -151,10 +151,10 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("query_timeout = 2");
         var client = world.Login();
-        client.Query("sleep 1500");
+        client.SendQuery("sleep 1500");
         world.AdvanceSeconds(10);
-        Assert.Equal("slept", client.Take().Row);
-        client.Query("sleep 2500");
+        Assert.Equal("slept", client.ReadResponse().Row);
+        client.SendQuery("sleep 2500");
         world.AdvanceSeconds(2.3);
 
         Assert.Equal(("57014", "query timeout"), (client.Fatal?.SqlState, client.Fatal?.Message));
@@ -163,15 +163,15 @@ public sealed class TimeoutTests
     }
 
     [Fact]
-    public async Task Of_queries_sent_together_each_has_its_query_timeout()
+    public async Task Each_pipelined_query_has_its_own_query_timeout()
     {
         await using var world = World.Start("query_timeout = 2");
         var client = world.Login();
-        client.Query("sleep 1500");
-        client.Query("sleep 1500");
-        client.Query("sleep 5000");
+        client.SendQuery("sleep 1500");
+        client.SendQuery("sleep 1500");
+        client.SendQuery("sleep 5000");
         world.AdvanceSeconds(3.1);
-        Assert.Equal(2, client.Answers);
+        Assert.Equal(2, client.ResponseCount);
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(2.2);
 
@@ -184,30 +184,30 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("query_timeout = 2");
         var client = world.Login();
-        client.Query("sleep 60000");
+        client.SendQuery("sleep 60000");
         world.Run();
-        world.Database.Backends[0].Say(output => output.Write([(byte)'D', 0, 0, 1, 0, 0, 1]));
+        world.Database.Backends[0].SendUnsolicited(output => output.Write([(byte)'D', 0, 0, 1, 0, 0, 1]));
         world.AdvanceSeconds(3);
 
         Assert.True(client.IsClosed);
         Assert.Null(client.Fatal);
-        Assert.True(client.HasHalfMessage(7));
+        Assert.True(client.HasPartialMessage(7));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Without_timeouts_nobody_is_sent_away()
+    public async Task Without_timeouts_no_client_is_disconnected()
     {
         await using var world = World.Start("query_wait_timeout = 0\nclient_login_timeout = 0\ndefault_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        var mute = world.Connect();
-        one.Ask("begin");
-        two.Query("echo two");
+        var silent = world.Connect();
+        one.Execute("begin");
+        two.SendQuery("echo two");
         world.AdvanceSeconds(100_000);
 
-        Assert.False(mute.IsClosed);
-        Assert.Equal("COMMIT", one.Ask("commit").Tag);
-        Assert.Equal("two", two.Take().Row);
+        Assert.False(silent.IsClosed);
+        Assert.Equal("COMMIT", one.Execute("commit").Tag);
+        Assert.Equal("two", two.ReadResponse().Row);
         world.AssertClean();
     }
 }

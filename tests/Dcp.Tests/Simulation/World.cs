@@ -18,8 +18,8 @@ internal sealed class World : IAsyncDisposable
 {
     internal const string Password = "open sesame";
 
-    private static readonly IPEndPoint s_front = new(IPAddress.Parse("10.0.0.9"), 6432);
-    private static readonly IPEndPoint s_back = new(IPAddress.Parse("10.0.0.1"), 5432);
+    private static readonly IPEndPoint s_poolerEndPoint = new(IPAddress.Parse("10.0.0.9"), 6432);
+    private static readonly IPEndPoint s_databaseEndPoint = new(IPAddress.Parse("10.0.0.1"), 5432);
 
     private readonly TempFolder _folder = new();
     private readonly List<SimClient> _clients = [];
@@ -36,7 +36,7 @@ internal sealed class World : IAsyncDisposable
                 Clock = options.HasThreads ? TimeProvider.System : null,
             }
         );
-        Database = new ScriptedDatabase(Network, s_back);
+        Database = new ScriptedDatabase(Network, s_databaseEndPoint);
         _file = WriteFile(options);
         var (config, problems) = ConfigLoader.Load(_file);
         Assert.True(config is not null, string.Join('\n', problems));
@@ -52,7 +52,7 @@ internal sealed class World : IAsyncDisposable
     internal LogLines Log { get; } = new();
 
     /// <summary>The address at which clients connect from now on.</summary>
-    internal IPEndPoint Front { get; set; } = s_front;
+    internal IPEndPoint PoolerEndPoint { get; set; } = s_poolerEndPoint;
 
     internal PoolSet Pools => Pooler.Host.Pools;
 
@@ -73,7 +73,7 @@ internal sealed class World : IAsyncDisposable
 
     /// <summary>
     /// A world whose reactors have threads of their own, so that they meet each other as in production. Time is real.
-    /// Clients and the database live on the reactor outside, and are used by <see cref="OutsideAsync"/> alone.
+    /// Clients and the database live on the reactor outside, and are used by <see cref="RunOutsideAsync"/> alone.
     /// </summary>
     internal static async Task<World> StartThreadsAsync(WorldOptions options)
     {
@@ -84,10 +84,10 @@ internal sealed class World : IAsyncDisposable
     }
 
     /// <summary>Runs an async method on the reactor outside, in a world with threads.</summary>
-    internal Task OutsideAsync(Func<Task> work)
+    internal Task RunOutsideAsync(Func<Task> work)
     {
         TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        Network.Outside.Post(() => started.SetResult(work()));
+        Network.TestReactor.Post(() => started.SetResult(work()));
         return started.Task.Unwrap();
     }
 
@@ -111,7 +111,7 @@ internal sealed class World : IAsyncDisposable
     internal SimClient? TryConnect()
     {
         SimClient? client = null;
-        MemoryTransport.Within(Network.Outside, () => _ = OpenAsync());
+        MemoryTransport.RunInContext(Network.TestReactor, () => _ = OpenAsync());
         Run();
         return client;
 
@@ -119,27 +119,27 @@ internal sealed class World : IAsyncDisposable
     }
 
     /// <summary>
-    /// A client that has logged in to the database itself; its answers are the expected ones for all clients.
+    /// A client that has logged in to the database itself; its responses are the expected ones for all clients.
     /// </summary>
     internal SimClient LoginDirectly()
     {
         SimClient? client = null;
-        MemoryTransport.Within(Network.Outside, () => _ = OpenAsync());
+        MemoryTransport.RunInContext(Network.TestReactor, () => _ = OpenAsync());
         Run();
         client!.LogIn("alice", "app", Password);
         Run();
         Assert.True(client.IsReady);
         return client;
 
-        async Task OpenAsync() => client = await ConnectAsync(s_back);
+        async Task OpenAsync() => client = await ConnectAsync(s_databaseEndPoint);
     }
 
     /// <summary>As <see cref="Connect"/>, for async methods on the reactor outside. Null: refused.</summary>
-    internal Task<SimClient?> ConnectAsync() => ConnectAsync(Front);
+    internal Task<SimClient?> ConnectAsync() => ConnectAsync(PoolerEndPoint);
 
     private async Task<SimClient?> ConnectAsync(IPEndPoint endPoint)
     {
-        var result = await Network.Outside.ConnectAsync(endPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
+        var result = await Network.TestReactor.ConnectAsync(endPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
         if (result.Connection is not { } connection)
             return null;
         SimClient client = new(this, connection);
@@ -148,10 +148,10 @@ internal sealed class World : IAsyncDisposable
     }
 
     /// <summary>A peer that sends bytes of its own.</summary>
-    internal MemoryPeer ConnectRaw() => MemoryPeer.Connect(Network, Front);
+    internal MemoryPeer ConnectRaw() => MemoryPeer.Connect(Network, PoolerEndPoint);
 
     /// <summary>Connects and sends the startup packet; whether that leads to anything is left open.</summary>
-    internal SimClient Join(
+    internal SimClient BeginLogin(
         string user = "alice",
         string database = "app",
         params (string Name, string Value)[] parameters
@@ -170,21 +170,21 @@ internal sealed class World : IAsyncDisposable
         params (string Name, string Value)[] parameters
     )
     {
-        var client = Join(user, database, parameters);
+        var client = BeginLogin(user, database, parameters);
         Assert.True(client.IsReady, $"not logged in: {client.Fatal}");
         return client;
     }
 
     /// <summary>So many clients hold a server at once, and give it back.</summary>
-    internal void Use(int count)
+    internal void OccupyServers(int count)
     {
         SimClient[] clients = [.. Enumerable.Range(0, count).Select(_ => Login())];
         foreach (var client in clients)
-            client.Query("sleep 100");
+            client.SendQuery("sleep 100");
         AdvanceSeconds(1);
-        Assert.All(clients, client => Assert.Null(client.Take().Error));
+        Assert.All(clients, client => Assert.Null(client.ReadResponse().Error));
         foreach (var client in clients)
-            client.Leave();
+            client.Terminate();
         Run();
     }
 
@@ -214,20 +214,20 @@ internal sealed class World : IAsyncDisposable
     internal void AssertClean()
     {
         foreach (var client in _clients)
-            client.Leave();
+            client.Terminate();
         Run();
         AdvanceSeconds(30);
-        Assert.Equal(0, Pooler.Host.Clients);
+        Assert.Equal(0, Pooler.Host.ClientCount);
         foreach (var pool in Pools.All)
         {
             var now = pool.Snapshot();
             Assert.Equal(
                 (0, 0, 0, 0, 0, 0),
-                (pool.Clients, now.Waiting, now.Login, now.Active, now.Tested, now.BeingCanceled)
+                (pool.ClientCount, now.Waiting, now.Login, now.Active, now.Tested, now.BeingCanceled)
             );
         }
 
-        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.Rented));
+        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
         Assert.All(Pools.All, pool => Assert.Empty(pool.Snapshot().Listening));
         Assert.Equal(0, Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.Subscriptions)));
         foreach (var pool in Pools.All)
@@ -235,12 +235,12 @@ internal sealed class World : IAsyncDisposable
         Run();
         AdvanceSeconds(6);
         Assert.All(Pools.All, pool => Assert.Empty(pool.Snapshot().Servers));
-        Assert.All(Pooler.Host.Catalog.Databases, database => Assert.Equal(0, database.Budget.Taken));
-        Assert.All(Pooler.Host.Catalog.Accounts, account => Assert.Equal(0, account.Budget.Taken));
+        Assert.All(Pooler.Host.Registry.Databases, database => Assert.Equal(0, database.ServerLimit.Count));
+        Assert.All(Pooler.Host.Registry.Accounts, account => Assert.Equal(0, account.ServerLimit.Count));
         Assert.Empty(Database.Backends);
-        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.Rented));
-        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Connections));
-        Database.AssertSound();
+        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.ConnectionCount));
+        Database.ThrowIfFaulted();
         Assert.DoesNotContain(Log.Lines, line => line.Contains("internal error", StringComparison.Ordinal));
     }
 
@@ -266,8 +266,8 @@ internal sealed class World : IAsyncDisposable
             [users]
             {options.Users}
             [pgbouncer]
-            listen_addr = {s_front.Address}
-            listen_port = {s_front.Port}
+            listen_addr = {s_poolerEndPoint.Address}
+            listen_port = {s_poolerEndPoint.Port}
             unix_socket_dir =
             auth_type = trust
             auth_file = {_folder["users.txt"]}

@@ -17,13 +17,13 @@ public sealed class LargeObjectsTests
     {
         var body = new byte[sizeof(int) * 2];
         BinaryPrimitives.WriteInt32BigEndian(body, function);
-        Assert.Equal(expected, LargeObjects.IsCalled(body));
+        Assert.Equal(expected, LargeObjects.IsLargeObjectCall(body));
     }
 
     [Fact]
     public void A_message_that_is_too_short_calls_none()
     {
-        Assert.False(LargeObjects.IsCalled([]));
-        Assert.False(LargeObjects.IsCalled([0, 3, 184]));
+        Assert.False(LargeObjects.IsLargeObjectCall([]));
+        Assert.False(LargeObjects.IsLargeObjectCall([0, 3, 184]));
     }
 }

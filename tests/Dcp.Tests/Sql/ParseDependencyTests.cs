@@ -21,6 +21,6 @@ public sealed class ParseDependencyTests
         // One parameter type, whose number is not ASCII.
         byte[] body = [.. Encoding.UTF8.GetBytes(sql), 0, 0, 1, 0, 0, 4, 0xA0];
 
-        Assert.Equal(expected, ParseDependencyScan.Of(body, SqlRules.Standard).ToString());
+        Assert.Equal(expected, ParseDependencyScan.Find(body, LexerRules.Standard).ToString());
     }
 }

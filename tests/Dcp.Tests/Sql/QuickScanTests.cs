@@ -101,31 +101,31 @@ public sealed class QuickScanTests
         (start, words) => s_starts[start] + string.Concat(words.Select(word => s_words[word]))
     );
 
-    private static readonly SqlRules[] s_rules =
+    private static readonly LexerRules[] s_rules =
     [
-        SqlRules.Standard,
-        SqlRules.Backslashes,
-        SqlRules.OtherEncoding,
-        SqlRules.TwoBytes,
-        SqlRules.Unsure,
+        LexerRules.Standard,
+        LexerRules.BackslashEscapes,
+        LexerRules.NonUtf8,
+        LexerRules.AsciiUnsafe,
+        LexerRules.Uncertain,
     ];
 
-    private static readonly KnownNames[] s_names =
+    private static readonly SchemaEffects[] s_names =
     [
-        KnownNames.Bare,
-        KnownNames.Trusting(null, routesReads: true),
-        KnownNames.Unread(new CustomNames()),
-        Entering.Names(),
-        Entering.Names(routesReads: true),
-        Entering.Trigger("audited", "enter").Names(),
-        Entering.View("counted", "enter").Names(routesReads: true),
+        SchemaEffects.Untracked,
+        SchemaEffects.CreateEmpty(null, routesReads: true),
+        SchemaEffects.CreateUnknown(new CustomSettingNames()),
+        SchemaWithListen.BuildEffects(),
+        SchemaWithListen.BuildEffects(routesReads: true),
+        SchemaWithListen.AddTrigger("audited", "enter").BuildEffects(),
+        SchemaWithListen.AddView("counted", "enter").BuildEffects(routesReads: true),
     ];
 
-    private static Catalogue Entering =>
-        new Catalogue().Function("enter", "begin listen a; end").Function("x", "begin end", "s");
+    private static TestSchema SchemaWithListen =>
+        new TestSchema().AddFunction("enter", "begin listen a; end").AddFunction("x", "begin end", "s");
 
     [Fact]
-    public void The_quick_scan_gives_the_facts_of_the_tokenizer() =>
+    public void The_quick_scan_gives_the_same_analysis_as_the_lexer() =>
         s_texts
             .Seeded()
             .Sample(
@@ -136,8 +136,8 @@ public sealed class QuickScanTests
                     {
                         foreach (var rules in s_rules)
                         {
-                            if (QuickScan.TryRead(sql, rules, names, out var quick))
-                                AssertSame(FactsBuilder.Read(sql, rules, names), quick, names);
+                            if (QuickScan.TryAnalyze(sql, rules, names, out var quick))
+                                AssertSame(SqlAnalyzer.Analyze(sql, rules, names), quick, names);
                         }
                     }
                 },
@@ -145,7 +145,7 @@ public sealed class QuickScanTests
             );
 
     [Fact]
-    public void A_text_has_the_same_facts_in_a_query_and_in_a_parse() =>
+    public void A_text_has_the_same_analysis_in_a_query_and_in_a_parse() =>
         Gen.Select(
                 s_texts,
                 Gen.OneOf(Gen.Byte, Gen.Char["\0;(.'$ f"].Select(letter => (byte)letter)).Array[0, 16],
@@ -153,13 +153,17 @@ public sealed class QuickScanTests
             )
             .Seeded()
             .Sample(
-                (text, types, which) =>
+                (text, types, selector) =>
                 {
-                    var names = s_names[which];
+                    var names = s_names[selector];
                     byte[] query = [.. Encoding.UTF8.GetBytes(text.Replace('\0', ' ')), 0];
                     var count = types.Length / sizeof(int);
                     byte[] parse = [.. query, 0, (byte)count, .. types.AsSpan(0, count * sizeof(int))];
-                    AssertSame(TextFacts.Of(query, default, names), TextFacts.Of(parse, default, names), names);
+                    AssertSame(
+                        SqlAnalysis.Analyze(query, default, names),
+                        SqlAnalysis.Analyze(parse, default, names),
+                        names
+                    );
                 },
                 iter: 20_000
             );
@@ -173,16 +177,16 @@ public sealed class QuickScanTests
                 {
                     foreach (var rules in s_rules)
                     {
-                        SqlReader reader = new(bytes, rules);
-                        for (var last = -1; reader.Read(); last = reader.Next)
-                            Assert.True(reader.Next > last);
+                        SqlLexer reader = new(bytes, rules);
+                        for (var last = -1; reader.Read(); last = reader.TokenEnd)
+                            Assert.True(reader.TokenEnd > last);
 
-                        TextFacts.Of(bytes, rules, s_names[^1]);
+                        SqlAnalysis.Analyze(bytes, rules, s_names[^1]);
                     }
 
-                    FactsBuilder.ReadFunction(bytes, null);
-                    FactsBuilder.ReadFunction(bytes, RoutineArguments.None);
-                    FactsBuilder.ReadFunction(
+                    SqlAnalyzer.AnalyzeFunction(bytes, null);
+                    SqlAnalyzer.AnalyzeFunction(bytes, RoutineArguments.None);
+                    SqlAnalyzer.AnalyzeFunction(
                         [.. "declare x text := 'a'; begin x := x || 't'; execute "u8, .. bytes],
                         RoutineArguments.None
                     );
@@ -190,12 +194,12 @@ public sealed class QuickScanTests
                 iter: 20_000
             );
 
-    private static void AssertSame(TextFacts expected, TextFacts actual, KnownNames names)
+    private static void AssertSame(SqlAnalysis expected, SqlAnalysis actual, SchemaEffects names)
     {
-        var ignored = names.RoutesReads ? TextTraits.None : TextTraits.Primary;
+        var ignored = names.RoutesReads ? SqlTraits.None : SqlTraits.RequiresPrimary;
         Assert.Equal(
-            (expected.Effects, expected.Indirect, expected.Traits | ignored),
-            (actual.Effects, actual.Indirect, actual.Traits | ignored)
+            (expected.Effects, expected.IndirectEffects, expected.Traits | ignored),
+            (actual.Effects, actual.IndirectEffects, actual.Traits | ignored)
         );
         Assert.Equal(
             expected.Steps.ToArray().Select(step => step.Kind),

@@ -9,7 +9,7 @@ public sealed class QuoteTests
     [InlineData("A b", "\"A b\"")]
     [InlineData("a\";drop table t;\"", "\"a\"\";drop table t;\"\"\"")]
     [InlineData("", "\"\"")]
-    public void A_name_stays_one_name(string name, string expected) => Assert.Equal(expected, Quote.Name(name));
+    public void A_name_stays_one_name(string name, string expected) => Assert.Equal(expected, Quote.Identifier(name));
 
     [Theory]
     [InlineData("a", "'a'")]
@@ -19,5 +19,5 @@ public sealed class QuoteTests
     [InlineData(@"\';drop table t;", @"E'\\'';drop table t;'")]
     [InlineData("", "''")]
     public void A_text_stays_one_text_whatever_a_backslash_means(string text, string expected) =>
-        Assert.Equal(expected, Quote.Text(text));
+        Assert.Equal(expected, Quote.Literal(text));
 }

@@ -18,15 +18,15 @@ public sealed class RoutineReaderTests
     [InlineData("begin while case when a then true end loop listen a; end loop; end", "Listens")]
     [InlineData("begin if a[case when b then 1 end] then listen a; end if; end", "Listens")]
     [InlineData("begin if .5 > random() then listen a; end if; end", "Listens")]
-    [InlineData("declare x bool := pg_try_advisory_lock(1); begin end", "Locks")]
-    [InlineData("begin create temp table t(a int); end", "Temporary")]
+    [InlineData("declare x bool := pg_try_advisory_lock(1); begin end", "AdvisoryLocks")]
+    [InlineData("begin create temp table t(a int); end", "TempObjects")]
     [InlineData(
         "begin select 1 into temp; update t set a = 1; /* reset all */ raise notice 'listen " + "a'; end",
         "None"
     )]
     [InlineData("declare listen int; begin listen := 1; close c; set local a.b = 1; end", "None")]
     public void Statements_are_found_within_any_structure(string body, string effects) =>
-        Assert.Equal(Enum.Parse<StateEffects>(effects), Of(body));
+        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(body));
 
     [Theory]
     [InlineData(
@@ -48,7 +48,8 @@ public sealed class RoutineReaderTests
     [InlineData(
         "begin for r in execute format('select * from %s limit %s', name::regclass, n) loop " + "null; end loop; end"
     )]
-    public void Dynamic_SQL_with_a_fixed_skeleton_is_harmless(string body) => Assert.Equal(StateEffects.None, Of(body));
+    public void Dynamic_SQL_with_a_fixed_template_is_harmless(string body) =>
+        Assert.Equal(StateEffects.None, GetEffects(body));
 
     [Theory]
     [InlineData("begin execute name; end", "Unknown")]
@@ -70,9 +71,9 @@ public sealed class RoutineReaderTests
     )]
     [InlineData("begin execute format('listen %I', name); end", "Listens")]
     [InlineData("begin execute format('set a.b = %L', name); end", "Settings")]
-    [InlineData("begin execute format('set a.%I = 1', name); end", "Settings, HiddenName")]
+    [InlineData("begin execute format('set a.%I = 1', name); end", "Settings, UnknownSettingName")]
     public void Other_dynamic_SQL_has_its_effect_or_is_unknown(string body, string effects) =>
-        Assert.Equal(Enum.Parse<StateEffects>(effects), Of(body));
+        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(body));
 
     [Theory]
     [InlineData("'select pg_advisory'", "v || '_xact'", "v || '_lock(7)'")]
@@ -86,9 +87,12 @@ public sealed class RoutineReaderTests
     ) =>
         Assert.Equal(
             StateEffects.Unknown,
-            Of($"declare v text := {first}; begin if n > 0 then v := {optional}; end if; v := {last}; execute v; end")
+            GetEffects(
+                $"declare v text := {first}; begin if n > 0 then v := {optional}; end if; v := {last}; execute v; end"
+            )
         );
 
-    private static StateEffects Of(string body) =>
-        Catalogue.FactsOf("select f()", new Catalogue().Function("f", body).Names()).All & ~StateEffects.Rescopes;
+    private static StateEffects GetEffects(string body) =>
+        TestSchema.Analyze("select f()", new TestSchema().AddFunction("f", body).BuildEffects()).AllEffects
+        & ~StateEffects.ChangesScope;
 }

@@ -23,7 +23,7 @@ public sealed class SessionStepTests
     [InlineData("select set_config('role', 'a', true) where $1", "role ?")]
     [InlineData("select case when $1 then set_config('role', 'a', true) end", "role ?")]
     [InlineData("begin; set local role a; commit", "Begin, role =a, End")]
-    [InlineData("start transaction; rollback to savepoint a; rollback", "Begin, Rewind, End")]
+    [InlineData("start transaction; rollback to savepoint a; rollback", "Begin, RollbackToSavepoint, End")]
     [InlineData("savepoint a", "")]
     [InlineData("select 'set local role a'", "")]
     [InlineData("set local", "")]
@@ -36,7 +36,7 @@ public sealed class SessionStepTests
     [InlineData("select set_config('sort_mem', E'it\\'s', true)", "work_mem =it's")]
     public void Settings_for_one_transaction_are_recognised(string sql, string expected)
     {
-        var steps = Catalogue.FactsOf(sql).Steps.ToArray().Where(step => step.IsLocal.TruthIn(default) != false);
+        var steps = TestSchema.Analyze(sql).Steps.ToArray().Where(step => step.IsLocal.GetBoolean(default) != false);
 
         Assert.Equal(expected, string.Join(", ", steps.Select(Text)));
     }
@@ -49,7 +49,7 @@ public sealed class SessionStepTests
     public void A_parameter_is_only_a_value_if_its_type_keeps_the_text(byte type, int value, int isLocal)
     {
         byte[] parse = [.. "select set_config($1, $2::text, $3)\0"u8, 0, 3, 0, 0, 0, 25, 0, 0, 0, type, 0, 0, 0, type];
-        var step = Assert.Single(TextFacts.Of(parse, default, Catalogue.Trusting).Steps.ToArray());
+        var step = Assert.Single(SqlAnalysis.Analyze(parse, default, TestSchema.Trusting).Steps.ToArray());
 
         Assert.Equal((1, value, isLocal), (step.Name.Parameter, step.Value.Parameter, step.IsLocal.Parameter));
     }
@@ -59,7 +59,7 @@ public sealed class SessionStepTests
             ? $"{Text(step.Name, "")} {Text(step.IsUncertain ? default : step.Value, "=")}"
             : step.Kind.ToString();
 
-    private static string Text(Argument value, string sign) =>
+    private static string Text(StepArgument value, string sign) =>
         value.Text is { } text ? sign + text
         : value.Parameter > 0 ? $"${value.Parameter}"
         : "?";

@@ -23,11 +23,11 @@ public sealed class SettingReaderTests
     {
         foreach (var text in (string[])[sql, sql + "\0", sql + "\0\0\0"])
         {
-            var facts = Catalogue.FactsOf(text);
-            var step = Assert.Single(facts.Steps.ToArray());
+            var analysis = TestSchema.Analyze(text);
+            var step = Assert.Single(analysis.Steps.ToArray());
             Assert.Equal((name, resets), (step.Name.Text, step.Kind != StepKind.Set));
-            Assert.Equal(resets, facts.MayReset);
-            Assert.True(facts.Has(TextTraits.Answerable));
+            Assert.Equal(resets, analysis.MayReset);
+            Assert.True(analysis.HasAny(SqlTraits.LocallyAnswerable));
         }
     }
 
@@ -53,7 +53,7 @@ public sealed class SettingReaderTests
     [InlineData("select set_config('a.b', 'c', false)", "Set a.b=c")]
     [InlineData("select pg_advisory_unlock_all(), 1", "")]
     public void Other_texts_are_left_to_the_database(string sql, string steps) =>
-        AssertSteps(sql, steps, isAnswerable: false);
+        AssertSteps(sql, steps, isLocallyAnswerable: false);
 
     [Theory]
     [InlineData("set a.b = 1; set c = 2", "Set a.b=1, Set c=2")]
@@ -74,15 +74,16 @@ public sealed class SettingReaderTests
     [InlineData("discard ALL ;", "DiscardAll")]
     [InlineData(
         "SELECT pg_advisory_unlock_all();\nCLOSE ALL;\nUNLISTEN *;\nRESET ALL;",
-        "UnlockAll, DropAll, UnlistenAll, ResetAll"
+        "UnlockAll, ReleaseObjects, UnlistenAll, ResetAll"
     )]
     [InlineData(
         "SET SESSION AUTHORIZATION DEFAULT;RESET ALL;CLOSE ALL;UNLISTEN *;SELECT "
             + "pg_advisory_unlock_all();DISCARD SEQUENCES;DISCARD TEMP",
-        "Reset session_authorization, ResetAll, DropAll, UnlistenAll, UnlockAll, " + "DiscardSequences, DropAll"
+        "Reset session_authorization, ResetAll, ReleaseObjects, UnlistenAll, UnlockAll, "
+            + "DiscardSequences, ReleaseObjects"
     )]
     public void The_steps_are_all_that_settings_and_the_resets_of_drivers_do(string sql, string steps) =>
-        AssertSteps(sql, steps, isAnswerable: true);
+        AssertSteps(sql, steps, isLocallyAnswerable: true);
 
     [Theory]
     [InlineData("set work_mem = '5MB'", "work_mem", "5MB")]
@@ -117,7 +118,7 @@ public sealed class SettingReaderTests
         "repeatable read"
     )]
     public void A_value_has_the_form_that_set_config_takes(string sql, string name, string value) =>
-        AssertSteps(sql, $"Set {name}={value}", isAnswerable: true);
+        AssertSteps(sql, $"Set {name}={value}", isLocallyAnswerable: true);
 
     [Theory]
     [InlineData("select set_config('work_mem', null, false)", true)]
@@ -125,16 +126,16 @@ public sealed class SettingReaderTests
     [InlineData("select set_config('work_mem', null, true)", false)]
     [InlineData("select set_config('app.a', null, false)", false)]
     public void A_reset_by_NULL_needs_a_list_if_the_value_does_not_show_it(string sql, bool lists) =>
-        Assert.Equal(lists, Catalogue.FactsOf(sql).All.HasFlag(StateEffects.AnySetting));
+        Assert.Equal(lists, TestSchema.Analyze(sql).AllEffects.HasFlag(StateEffects.AnySetting));
 
-    private static void AssertSteps(string sql, string expected, bool isAnswerable)
+    private static void AssertSteps(string sql, string expected, bool isLocallyAnswerable)
     {
-        var facts = Catalogue.FactsOf(sql);
+        var analysis = TestSchema.Analyze(sql);
         var steps =
-            from step in facts.Steps.ToArray()
+            from step in analysis.Steps.ToArray()
             select $"{step.Kind} {step.Name.Text}".TrimEnd() + (step.Value.Text is { } value ? $"={value}" : "");
 
         Assert.Equal(expected, string.Join(", ", steps));
-        Assert.Equal(isAnswerable, facts.Has(TextTraits.Answerable));
+        Assert.Equal(isLocallyAnswerable, analysis.HasAny(SqlTraits.LocallyAnswerable));
     }
 }

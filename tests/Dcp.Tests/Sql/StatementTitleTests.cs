@@ -18,12 +18,12 @@ public sealed class StatementTitleTests
     [InlineData("(unknown)", "")]
     [InlineData("", "")]
     public void A_statement_has_a_short_name(string sql, string title) =>
-        Assert.Equal(title, $"{StatementTitle.Of(Encoding.UTF8.GetBytes(sql))}");
+        Assert.Equal(title, $"{StatementTitle.Parse(Encoding.UTF8.GetBytes(sql))}");
 
     [Fact]
-    public void Any_bytes_have_one() =>
+    public void Any_bytes_have_a_title() =>
         Gen
             .Byte.Array[0, 100]
             .Seeded()
-            .Sample(bytes => StatementTitle.Of([.. "select from "u8, .. bytes]).Command == "SELECT");
+            .Sample(bytes => StatementTitle.Parse([.. "select from "u8, .. bytes]).Command == "SELECT");
 }

@@ -15,10 +15,10 @@ public sealed class TraceParentTests
     [InlineData($"select 1 /* traceparent={Value} */\0\0\0")]
     public void The_comment_of_an_application_names_its_span(string sql)
     {
-        var parent = Of(sql);
+        var parent = Parse(sql);
 
-        Assert.Equal("5bd66ef5095369c7b0d1f8f4bd33716a", $"{parent.Trace:x32}");
-        Assert.Equal("c532cb4098ac3dd2", $"{parent.Span:x16}");
+        Assert.Equal("5bd66ef5095369c7b0d1f8f4bd33716a", $"{parent.TraceId:x32}");
+        Assert.Equal("c532cb4098ac3dd2", $"{parent.SpanId:x16}");
         Assert.True(parent.IsSampled);
     }
 
@@ -32,18 +32,20 @@ public sealed class TraceParentTests
     [InlineData("select 1 /*traceparent='00-5bd66ef5095369c7b0d1f8f4bd33716a-c532cb4098ac3dd2'*/")]
     [InlineData("select 1 /*traceparent='00-00000000000000000000000000000000-c532cb4098ac3dd2-01'*/")]
     [InlineData("select 1 /*traceparent='00-5bd66ef5095369c7b0d1f8f4bd33716x-c532cb4098ac3dd2-01'*/")]
-    public void Anything_else_names_none(string sql) => Assert.False(Of(sql).IsKnown);
+    public void Other_texts_have_no_trace_parent(string sql) => Assert.False(Parse(sql).IsPresent);
 
     [Fact]
     public void A_trace_that_is_not_recorded_says_so() =>
-        Assert.False(Of($"/*traceparent='{Value[..^1]}0'*/").IsSampled);
+        Assert.False(Parse($"/*traceparent='{Value[..^1]}0'*/").IsSampled);
 
     [Fact]
     public void Any_bytes_can_be_read() =>
         Gen
             .Byte.Array[0, 100]
             .Seeded()
-            .Sample(bytes => TraceParent.Of([.. "/*traceparent='"u8, .. bytes, .. "*/"u8]).Share is >= 0 and <= 1);
+            .Sample(bytes =>
+                TraceParent.Parse([.. "/*traceparent='"u8, .. bytes, .. "*/"u8]).SamplingValue is >= 0 and <= 1
+            );
 
-    private static TraceParent Of(string sql) => TraceParent.Of(Encoding.UTF8.GetBytes(sql));
+    private static TraceParent Parse(string sql) => TraceParent.Parse(Encoding.UTF8.GetBytes(sql));
 }

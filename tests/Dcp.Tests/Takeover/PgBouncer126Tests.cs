@@ -12,20 +12,20 @@ namespace Dcp.Tests.Takeover;
 public sealed class PgBouncer126Tests
 {
     [Fact]
-    public async Task A_PgBouncer_that_hands_over_no_clients_is_left_alone_and_the_other_way_is_named()
+    public async Task A_PgBouncer_that_hands_over_no_clients_is_not_touched_and_the_other_way_is_reported()
     {
         var directory = Directory.CreateTempSubdirectory("dcp-126-");
         var settings = new PoolerSettings { UnixSocketDir = directory.FullName, ListenPort = 6432 };
         using Socket listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        listener.Bind(new UnixDomainSocketEndPoint(Target.SocketPathOf(directory.FullName, 6432)));
+        listener.Bind(new UnixDomainSocketEndPoint(Target.GetSocketPath(directory.FullName, 6432)));
         listener.Listen();
-        var asked = ServeAsync(listener);
+        var serving = ServeAsync(listener);
 
-        var refusal = await Assert.ThrowsAsync<IOException>(() => Arrival.AskAsync(settings));
+        var rejection = await Assert.ThrowsAsync<IOException>(() => TakeoverReceiver.RequestAsync(settings));
 
-        Assert.Contains("up to version 1.25 only", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("so_reuseport and peers", refusal.Message, StringComparison.Ordinal);
-        Assert.Equal(["TAKEOVER", "SUSPEND"], await asked);
+        Assert.Contains("up to version 1.25 only", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("so_reuseport and peers", rejection.Message, StringComparison.Ordinal);
+        Assert.Equal(["TAKEOVER", "SUSPEND"], await serving);
         directory.Delete(recursive: true);
     }
 
@@ -37,19 +37,19 @@ public sealed class PgBouncer126Tests
         {
             await using NetworkStream stream = new(await listener.AcceptAsync(), ownsSocket: true);
             _ = await ReadAsync(stream);
-            await AnswerAsync(stream, BackendMessages.WriteAuthenticationOk);
+            await RespondAsync(stream, BackendMessages.WriteAuthenticationOk);
             while (stream.ReadByte() == (int)FrontendCode.Query)
             {
                 queries.Add(Encoding.UTF8.GetString(await ReadAsync(stream)).TrimEnd('\0'));
                 var error = ErrorFields.Create("ERROR", "08P01", $"invalid command '{queries[^1]}', use SHOW HELP;");
-                await AnswerAsync(stream, output => BackendMessages.WriteErrorResponse(output, error));
+                await RespondAsync(stream, output => BackendMessages.WriteErrorResponse(output, error));
             }
         }
 
         return queries;
     }
 
-    private static async Task AnswerAsync(Stream stream, Action<IBufferWriter<byte>> write)
+    private static async Task RespondAsync(Stream stream, Action<IBufferWriter<byte>> write)
     {
         ArrayBufferWriter<byte> output = new();
         write(output);

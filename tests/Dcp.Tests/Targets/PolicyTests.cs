@@ -14,7 +14,7 @@ public sealed class PolicyTests
             .Seeded()
             .Sample(weights =>
             {
-                var candidates = Members.Candidates(weights);
+                var candidates = TestTargets.Candidates(weights);
                 for (var cycle = 0; cycle < 3; cycle++)
                 {
                     var chosen = Enumerable
@@ -23,15 +23,15 @@ public sealed class PolicyTests
                         .ToList();
                     Assert.Equal(
                         weights,
-                        candidates.Select(candidate => chosen.Count(member => member == candidate.Member))
+                        candidates.Select(candidate => chosen.Count(target => target == candidate.Target))
                     );
                 }
             });
 
     [Fact]
-    public void Round_robin_begins_with_the_first_and_goes_on_in_order()
+    public void Round_robin_begins_with_the_first_and_continues_in_order()
     {
-        var candidates = Members.Candidates(1, 1, 1);
+        var candidates = TestTargets.Candidates(1, 1, 1);
 
         Assert.Equal(
             "s0 s1 s2 s0",
@@ -42,7 +42,7 @@ public sealed class PolicyTests
     [Fact]
     public void Round_robin_mixes_a_heavy_target_with_light_ones()
     {
-        var candidates = Members.Candidates(5, 1, 1);
+        var candidates = TestTargets.Candidates(5, 1, 1);
         var order = string.Concat(
             Enumerable.Range(0, 7).Select(_ => Choose(BalanceKind.RoundRobin, candidates).Name[1])
         );
@@ -57,17 +57,17 @@ public sealed class PolicyTests
             .Sample(
                 (count, picks) =>
                 {
-                    var candidates = Members.Candidates([.. Enumerable.Repeat(1, count)]);
+                    var candidates = TestTargets.Candidates([.. Enumerable.Repeat(1, count)]);
                     var order = 0L;
                     foreach (var pick in picks)
                     {
-                        var least = candidates.Min(candidate => candidate.Member.Active);
+                        var min = candidates.Min(candidate => candidate.Target.ActiveCount);
                         var chosen = Choose(BalanceKind.LeastConn, candidates);
-                        Assert.Equal(least, chosen.Active);
-                        chosen.Take(++order);
-                        var busiest = candidates[pick % count].Member;
-                        if (pick % 3 == 0 && busiest.Active > 0)
-                            busiest.Give();
+                        Assert.Equal(min, chosen.ActiveCount);
+                        chosen.Acquire(++order);
+                        var busiest = candidates[pick % count].Target;
+                        if (pick % 3 == 0 && busiest.ActiveCount > 0)
+                            busiest.Release();
                     }
                 }
             );
@@ -78,13 +78,13 @@ public sealed class PolicyTests
             .Seeded()
             .Sample(weights =>
             {
-                var candidates = Members.Candidates(weights);
+                var candidates = TestTargets.Candidates(weights);
                 for (var i = 1; i <= 10 * weights.Sum(); i++)
-                    Choose(BalanceKind.LeastConn, candidates).Take(i);
+                    Choose(BalanceKind.LeastConn, candidates).Acquire(i);
 
                 Assert.All(candidates, candidate =>
                     Assert.InRange(
-                        candidate.Member.Active,
+                        candidate.Target.ActiveCount,
                         (int)(9 * candidate.Weight),
                         (int)(11 * candidate.Weight) + 1
                     )
@@ -92,19 +92,19 @@ public sealed class PolicyTests
             });
 
     [Fact]
-    public void Source_sends_a_client_to_the_same_target_and_moves_only_those_whose_target_is_gone() =>
+    public void Source_keeps_a_client_on_its_target_and_moves_only_those_whose_target_is_removed() =>
         Gen.Select(Gen.Int[2, 8], Gen.ULong.Array[50, 50], Gen.Int[0, 7])
             .Seeded()
             .Sample(
-                (count, clients, gone) =>
+                (count, clients, removed) =>
                 {
-                    var candidates = Members.Candidates([.. Enumerable.Repeat(1, count)]);
+                    var candidates = TestTargets.Candidates([.. Enumerable.Repeat(1, count)]);
                     var before = clients.Select(client => Choose(BalanceKind.Source, candidates, client)).ToList();
                     Assert.Equal(before, clients.Select(client => Choose(BalanceKind.Source, candidates, client)));
-                    var left = candidates.Where((_, i) => i != gone % count).ToArray();
+                    var left = candidates.Where((_, i) => i != removed % count).ToArray();
                     for (var i = 0; i < clients.Length; i++)
                     {
-                        if (left.Any(candidate => candidate.Member == before[i]))
+                        if (left.Any(candidate => candidate.Target == before[i]))
                             Assert.Same(before[i], Choose(BalanceKind.Source, left, clients[i]));
                     }
                 }
@@ -113,7 +113,7 @@ public sealed class PolicyTests
     [Fact]
     public void Source_spreads_clients_by_weight()
     {
-        var candidates = Members.Candidates(1, 3);
+        var candidates = TestTargets.Candidates(1, 3);
         var heavy = Enumerable
             .Range(0, 4000)
             .Count(i => Choose(BalanceKind.Source, candidates, (ulong)i * 0x9E3779B97F4A7C15).Name == "s1");
@@ -122,31 +122,32 @@ public sealed class PolicyTests
     }
 
     [Fact]
-    public void First_takes_the_first() => Assert.Equal("s0", Choose(BalanceKind.First, Members.Candidates(1, 9)).Name);
+    public void First_takes_the_first() =>
+        Assert.Equal("s0", Choose(BalanceKind.First, TestTargets.Candidates(1, 9)).Name);
 
     [Fact]
     public void Random_draws_by_weight_and_takes_the_less_loaded_of_two()
     {
-        var candidates = Members.Candidates(1, 1, 1);
+        var candidates = TestTargets.Candidates(1, 1, 1);
         Random random = new(1);
         for (var i = 1; i <= 900; i++)
-            Choose(BalanceKind.Random, candidates, random: random).Take(i);
+            Choose(BalanceKind.Random, candidates, random: random).Acquire(i);
 
-        Assert.All(candidates, candidate => Assert.InRange(candidate.Member.Active, 290, 310));
+        Assert.All(candidates, candidate => Assert.InRange(candidate.Target.ActiveCount, 290, 310));
     }
 
     [Fact]
     public void Stay_stays_with_the_target_that_was_reached_last()
     {
-        var candidates = Members.Candidates(1, 1, 1);
+        var candidates = TestTargets.Candidates(1, 1, 1);
         Assert.Equal("s0", Choose(BalanceKind.Disable, candidates).Name);
-        candidates[2].Member.LastReached = 5;
+        candidates[2].Target.LastReachedOrder = 5;
 
         Assert.Equal("s2", Choose(BalanceKind.Disable, candidates).Name);
     }
 
     [Fact]
-    public void Moving_one_connection_at_a_time_ends_with_everybody_having_their_share() =>
+    public void Moving_one_connection_at_a_time_gives_every_target_its_share() =>
         Gen.Select(s_weights, Gen.Int[0, 40].Array[8, 8])
             .Seeded()
             .Sample(
@@ -154,28 +155,34 @@ public sealed class PolicyTests
                 {
                     Candidate[] candidates =
                     [
-                        .. weights.Select((weight, i) => new Candidate(Members.New(i, weight, active[i]), weight)),
+                        .. weights.Select(
+                            (weight, i) => new Candidate(TestTargets.Create(i, weight, active[i]), weight)
+                        ),
                     ];
-                    var total = candidates.Sum(candidate => candidate.Member.Active);
+                    var total = candidates.Sum(candidate => candidate.Target.ActiveCount);
                     var moves = 0;
                     while (Imbalance.Find(candidates) is var (from, to, surplus))
                     {
-                        Assert.InRange(surplus, 1, from.Active);
-                        from.Give();
-                        to.Take(0);
+                        Assert.InRange(surplus, 1, from.ActiveCount);
+                        from.Release();
+                        to.Acquire(0);
                         Assert.True(++moves <= total, "connections are moved in circles");
                     }
 
-                    Assert.Equal(total, candidates.Sum(candidate => candidate.Member.Active));
+                    Assert.Equal(total, candidates.Sum(candidate => candidate.Target.ActiveCount));
                     foreach (var candidate in candidates)
                         Assert.InRange(
-                            candidate.Member.Active - (total * candidate.Weight / weights.Sum()),
+                            candidate.Target.ActiveCount - (total * candidate.Weight / weights.Sum()),
                             -candidates.Length,
                             candidates.Length
                         );
                 }
             );
 
-    private static Member Choose(BalanceKind kind, Candidate[] candidates, ulong source = 0, Random? random = null) =>
-        Policies.Choose(new BalanceChoice(kind), candidates, source, random ?? Random.Shared);
+    private static TargetState Choose(
+        BalanceKind kind,
+        Candidate[] candidates,
+        ulong source = 0,
+        Random? random = null
+    ) => BalancePolicies.Choose(new BalanceChoice(kind), candidates, source, random ?? Random.Shared);
 }

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Simulation;
 using Dcp.Tests.Simulation;
 
@@ -13,36 +13,36 @@ public sealed class ResolverTests : IAsyncDisposable
     private readonly MemoryTransport _network = new(new MemorySettings());
     private readonly LogLines _lines = new();
     private readonly PoolerLog _log;
-    private TaskCompletionSource<IPAddress[]> _answer = new();
-    private int _asked;
+    private TaskCompletionSource<IPAddress[]> _response = new();
+    private int _lookupCount;
 
     public ResolverTests() => _log = new PoolerLog(_lines, () => new LogSwitches(true, true, true));
 
     public ValueTask DisposeAsync() => _network.DisposeAsync();
 
     [Fact]
-    public async Task A_target_without_a_host_is_nowhere()
+    public async Task A_target_without_a_host_has_no_address()
     {
         Assert.Empty(await Create().ResolveAsync(new Target("", 5432)));
-        Assert.Equal(0, _asked);
+        Assert.Equal(0, _lookupCount);
     }
 
     [Fact]
-    public async Task All_who_need_a_name_share_one_look_up()
+    public async Task Concurrent_callers_share_one_lookup()
     {
         var resolver = Create();
         var first = resolver.ResolveAsync(new Target("db.example.org", 1)).AsTask();
         var second = resolver.ResolveAsync(new Target("db.example.org", 2)).AsTask();
-        Assert.Equal(1, _asked);
+        Assert.Equal(1, _lookupCount);
 
-        _answer.SetResult([IPAddress.Loopback]);
+        _response.SetResult([IPAddress.Loopback]);
 
         Assert.Equal("127.0.0.1:1", $"{Assert.Single(await first)}");
         Assert.Equal("127.0.0.1:2", $"{Assert.Single(await second)}");
     }
 
     [Fact]
-    public async Task A_name_server_that_does_not_answer_is_named_once_and_not_waited_for_forever()
+    public async Task A_name_server_that_does_not_answer_is_reported_once_and_not_waited_for_forever()
     {
         var resolver = Create();
         var first = resolver.ResolveAsync(new Target("db.example.org", 1)).AsTask();
@@ -51,22 +51,22 @@ public sealed class ResolverTests : IAsyncDisposable
         var second = resolver.ResolveAsync(new Target("db.example.org", 1)).AsTask();
         _network.Advance(TimeSpan.FromSeconds(2));
         Assert.Empty(await second);
-        Assert.Equal(1, _asked);
+        Assert.Equal(1, _lookupCount);
         Assert.Single(_lines.Lines, line =>
             line.Contains("db.example.org does not resolve: no response from DNS", StringComparison.Ordinal)
         );
-        Assert.Equal(1, _log.Problems.NowOf(ProblemKind.Dns));
+        Assert.Equal(1, _log.Problems.GetActiveCount(ProblemKind.Dns));
 
-        _answer.SetResult([IPAddress.Loopback]);
+        _response.SetResult([IPAddress.Loopback]);
 
         Assert.Single(await resolver.ResolveAsync(new Target("db.example.org", 1)));
-        Assert.Equal(0, _log.Problems.NowOf(ProblemKind.Dns));
+        Assert.Equal(0, _log.Problems.GetActiveCount(ProblemKind.Dns));
     }
 
     [Fact]
     public async Task Why_a_name_does_not_resolve_is_in_the_log()
     {
-        _answer.SetException(new SocketException((int)SocketError.HostNotFound));
+        _response.SetException(new SocketException((int)SocketError.HostNotFound));
 
         Assert.Empty(await Create().ResolveAsync(new Target("db.example.org", 1)));
         Assert.Single(_lines.Lines, line =>
@@ -80,7 +80,7 @@ public sealed class ResolverTests : IAsyncDisposable
         Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), log: _log);
 
         Assert.Empty(await resolver.ResolveAsync(new Target(new string('a', 300), 1)));
-        Assert.Equal(1, _log.Problems.NowOf(ProblemKind.Dns));
+        Assert.Equal(1, _log.Problems.GetActiveCount(ProblemKind.Dns));
     }
 
     private Resolver Create() =>
@@ -89,8 +89,8 @@ public sealed class ResolverTests : IAsyncDisposable
             () => TimeSpan.FromSeconds(15),
             _ =>
             {
-                _asked++;
-                return _answer.Task;
+                _lookupCount++;
+                return _response.Task;
             },
             _log
         );

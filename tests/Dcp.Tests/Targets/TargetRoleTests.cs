@@ -27,13 +27,13 @@ public sealed class TargetRoleTests
     {
         Assert.Equal(
             s_standby,
-            TargetRole.Of([
+            TargetRole.FromParameters([
                 new("in_hot_standby", "on"),
                 new("server_version", "17"),
                 new("default_transaction_read_only", "off"),
             ])
         );
-        Assert.Null(TargetRole.Of([new("server_version", "13")]));
+        Assert.Null(TargetRole.FromParameters([new("server_version", "13")]));
         Assert.Equal(s_primary, TargetRole.Parse("false", "off"));
     }
 }

@@ -1,6 +1,6 @@
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Simulation;
 using Dcp.Tests.Simulation;
 using Dcp.Wire.Authentication;
@@ -15,65 +15,65 @@ public sealed class TargetSetTests : IAsyncDisposable
     public void Backups_are_used_when_no_other_is_up_the_first_of_them_alone()
     {
         var set = Create(Entry("a"), Entry("b"), Entry("x") with { Backup = true }, Entry("y") with { Backup = true });
-        Assert.Equal("a b a", Take(set, 3));
-        set.Set("a", AdminState.Maint, null);
-        set.Set("b", AdminState.Drain, null);
-        Assert.Equal("x x", Take(set, 2));
-        set.Configure(set.Choice, [.. set.Members.Select(member => member.Entry)], allBackups: true);
-        Assert.Equal("x y", string.Join(' ', Take(set, 2).Split(' ').Order()));
-        set.Set("b", AdminState.Ready, null);
-        Assert.Equal("b b", Take(set, 2));
+        Assert.Equal("a b a", Select(set, 3));
+        set.TrySetAdmin("a", AdminState.Maint, null);
+        set.TrySetAdmin("b", AdminState.Drain, null);
+        Assert.Equal("x x", Select(set, 2));
+        set.Configure(set.Balance, [.. set.Members.Select(target => target.Entry)], allBackups: true);
+        Assert.Equal("x y", string.Join(' ', Select(set, 2).Split(' ').Order()));
+        set.TrySetAdmin("b", AdminState.Ready, null);
+        Assert.Equal("b b", Select(set, 2));
     }
 
     [Fact]
     public void A_full_set_says_so_and_backups_are_no_overflow()
     {
         var set = Create(Entry("a") with { MaxConn = 1 }, Entry("x") with { Backup = true });
-        var first = set.Choose(default, out _)!;
+        var first = set.Acquire(default, out _)!;
 
-        Assert.Null(set.Choose(default, out var isFull));
+        Assert.Null(set.Acquire(default, out var isFull));
         Assert.True(isFull);
-        TargetSet.Give(first);
-        Assert.NotNull(set.Choose(default, out _));
+        TargetSet.Release(first);
+        Assert.NotNull(set.Acquire(default, out _));
     }
 
     [Fact]
-    public void A_target_that_was_tried_in_vain_is_left_out_and_comes_last_for_others()
+    public void A_target_that_failed_is_skipped_and_comes_last_for_others()
     {
         var set = Create(Entry("a"), Entry("b"));
         var a = set.Members[0];
-        set.Failed(a, "refused");
+        set.OnConnectFailed(a, "refused");
 
-        Assert.Equal("b b b", Take(set, 3));
-        Assert.Null(set.Choose(new BalanceRequest(Tried: set.Members), out var isFull));
+        Assert.Equal("b b b", Select(set, 3));
+        Assert.Null(set.Acquire(new BalanceRequest(Tried: set.Members), out var isFull));
         Assert.False(isFull);
-        Assert.Equal("a", set.Choose(new BalanceRequest(Tried: [set.Members[1]]), out _)!.Name);
+        Assert.Equal("a", set.Acquire(new BalanceRequest(Tried: [set.Members[1]]), out _)!.Name);
         _network.Advance(TimeSpan.FromSeconds(1));
-        Assert.Contains("a", Take(set, 2), StringComparison.Ordinal);
+        Assert.Contains("a", Select(set, 2), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Weight_0_gets_nothing_and_a_weight_given_at_run_time_counts()
     {
         var set = Create(Entry("a"), Entry("b") with { Weight = 0 });
-        Assert.Equal("a a", Take(set, 2));
-        Assert.True(set.Set("b", null, _ => 3));
-        Assert.False(set.Set("c", null, _ => 3));
+        Assert.Equal("a a", Select(set, 2));
+        Assert.True(set.TrySetAdmin("b", null, _ => 3));
+        Assert.False(set.TrySetAdmin("c", null, _ => 3));
 
-        Assert.Equal(3, Take(set, 4).Count(c => c == 'b'));
+        Assert.Equal(3, Select(set, 4).Count(c => c == 'b'));
     }
 
     [Fact]
     public void Slow_start_lets_a_target_that_came_back_grow_into_its_share()
     {
         var set = Create(Entry("a") with { SlowStart = TimeSpan.FromSeconds(10) }, Entry("b"));
-        set.Set("a", AdminState.Maint, null);
-        set.Set("a", AdminState.Ready, null);
-        var early = Take(set, 20).Count(c => c == 'a');
+        set.TrySetAdmin("a", AdminState.Maint, null);
+        set.TrySetAdmin("a", AdminState.Ready, null);
+        var early = Select(set, 20).Count(c => c == 'a');
         _network.Advance(TimeSpan.FromSeconds(5));
-        var half = Take(set, 30).Count(c => c == 'a');
+        var half = Select(set, 30).Count(c => c == 'a');
         _network.Advance(TimeSpan.FromSeconds(5));
-        var full = Take(set, 20).Count(c => c == 'a');
+        var full = Select(set, 20).Count(c => c == 'a');
 
         Assert.True(early <= 1 && half is >= 8 and <= 12 && full is >= 9 and <= 11, $"{early} {half} {full}");
     }
@@ -82,36 +82,36 @@ public sealed class TargetSetTests : IAsyncDisposable
     public void A_role_that_is_known_to_be_wrong_comes_last()
     {
         var set = Create(Entry("a"), Entry("b"), Entry("c"));
-        set.Learn(set.Members[0], new HostFacts(new TargetRole(InRecovery: true, ReadOnly: false)));
-        set.Learn(set.Members[1], new HostFacts(new TargetRole(InRecovery: false, ReadOnly: false)));
+        set.UpdateHostInfo(set.Members[0], new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)));
+        set.UpdateHostInfo(set.Members[1], new HostInfo(new TargetRole(InRecovery: false, ReadOnly: false)));
 
-        Assert.DoesNotContain("a", Take(set, 6, SessionAttrs.ReadWrite), StringComparison.Ordinal);
+        Assert.DoesNotContain("a", Select(set, 6, SessionAttrs.ReadWrite), StringComparison.Ordinal);
         Assert.Equal(
             "a",
-            set.Choose(
-                new BalanceRequest(Attrs: SessionAttrs.Primary, Tried: [set.Members[1], set.Members[2]]),
+            set.Acquire(
+                new BalanceRequest(RequiredRole: SessionAttrs.Primary, Tried: [set.Members[1], set.Members[2]]),
                 out _
             )!.Name
         );
-        Assert.DoesNotContain("b", Take(set, 6, SessionAttrs.PreferStandby), StringComparison.Ordinal);
+        Assert.DoesNotContain("b", Select(set, 6, SessionAttrs.PreferStandby), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_reload_keeps_what_is_known_of_targets_that_stay()
     {
         var set = Create(Entry("a"), Entry("b"));
-        var a = set.Choose(default, out _)!;
-        set.Set("b", AdminState.Drain, null);
+        var a = set.Acquire(default, out _)!;
+        set.TrySetAdmin("b", AdminState.Drain, null);
         set.Configure(
             new BalanceChoice(BalanceKind.LeastConn),
             [Entry("b") with { Weight = 5 }, Entry("a"), Entry("c")],
             allBackups: false
         );
 
-        Assert.Equal(["b", "a", "c"], set.Members.Select(member => member.Name));
+        Assert.Equal(["b", "a", "c"], set.Members.Select(target => target.Name));
         Assert.Same(a, set.Members[1]);
         Assert.Equal((AdminState.Drain, 5), (set.Members[0].Admin, set.Members[0].Entry.Weight));
-        Assert.Equal("c", Take(set, 1));
+        Assert.Equal("c", Select(set, 1));
     }
 
     [Fact]
@@ -141,14 +141,14 @@ public sealed class TargetSetTests : IAsyncDisposable
             [
                 .. Enumerable
                     .Range(0, 4)
-                    .Select(_ => set.Choose(default, out var _)!.EndPoint!.ToString()!)
+                    .Select(_ => set.Acquire(default, out var _)!.EndPoint!.ToString()!)
                     .Distinct()
                     .Order(),
             ];
     }
 
     [Fact]
-    public void What_an_operator_has_set_also_holds_for_a_names_new_address()
+    public void What_an_operator_has_set_also_applies_to_a_names_new_address()
     {
         var address = "10.1.0.1";
         Resolver resolver = new(
@@ -158,29 +158,29 @@ public sealed class TargetSetTests : IAsyncDisposable
         );
         var set = Create(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
         _ = set.RefreshAsync();
-        set.Set("a", AdminState.Maint, _ => 5);
+        set.TrySetAdmin("a", AdminState.Maint, _ => 5);
 
         address = "10.1.0.2";
         _network.Advance(TimeSpan.FromSeconds(16));
         _ = set.RefreshAsync();
 
-        var member = Assert.Single(set.Members);
+        var target = Assert.Single(set.Members);
         Assert.Equal(
             ("10.1.0.2:5432", AdminState.Maint, 5.0),
-            ($"{member.EndPoint}", member.Admin, member.GivenWeight)
+            ($"{target.EndPoint}", target.Admin, target.WeightOverride)
         );
     }
 
     [Fact]
     public async Task A_new_connection_waits_for_the_new_address_and_the_old_one_is_left()
     {
-        TaskCompletionSource<System.Net.IPAddress[]> answer = new();
-        answer.SetResult([System.Net.IPAddress.Parse("10.1.0.1")]);
-        List<string> gone = [];
-        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => answer.Task);
+        TaskCompletionSource<System.Net.IPAddress[]> response = new();
+        response.SetResult([System.Net.IPAddress.Parse("10.1.0.1")]);
+        List<string> removed = [];
+        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => response.Task);
         var set = Create(
             resolver,
-            member => gone.Add($"{member.EndPoint}"),
+            target => removed.Add($"{target.EndPoint}"),
             Entry("a") with
             {
                 Target = new Target("db.example.org", 5432),
@@ -188,33 +188,33 @@ public sealed class TargetSetTests : IAsyncDisposable
         );
         await set.RefreshAsync();
         _network.Advance(TimeSpan.FromSeconds(16));
-        answer = new TaskCompletionSource<System.Net.IPAddress[]>();
+        response = new TaskCompletionSource<System.Net.IPAddress[]>();
 
         var refresh = set.RefreshAsync();
         Assert.False(refresh.IsCompleted);
-        answer.SetResult([System.Net.IPAddress.Parse("10.1.0.2")]);
+        response.SetResult([System.Net.IPAddress.Parse("10.1.0.2")]);
         await refresh;
 
-        Assert.Equal("10.1.0.2:5432", $"{set.Choose(default, out _)!.EndPoint}");
+        Assert.Equal("10.1.0.2:5432", $"{set.Acquire(default, out _)!.EndPoint}");
         _network.Run();
-        Assert.Equal(["10.1.0.1:5432"], gone);
+        Assert.Equal(["10.1.0.1:5432"], removed);
     }
 
     [Fact]
-    public async Task A_name_server_that_does_not_answer_keeps_nobody_from_the_old_address()
+    public async Task The_old_address_stays_in_use_while_the_name_server_is_silent()
     {
-        var answer = Task.FromResult<System.Net.IPAddress[]>([System.Net.IPAddress.Parse("10.1.0.1")]);
-        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => answer);
+        var response = Task.FromResult<System.Net.IPAddress[]>([System.Net.IPAddress.Parse("10.1.0.1")]);
+        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => response);
         var set = Create(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
         await set.RefreshAsync();
         _network.Advance(TimeSpan.FromSeconds(16));
-        answer = new TaskCompletionSource<System.Net.IPAddress[]>().Task;
+        response = new TaskCompletionSource<System.Net.IPAddress[]>().Task;
 
         var refresh = set.RefreshAsync();
         _network.Advance(TimeSpan.FromSeconds(3));
         await refresh;
 
-        Assert.Equal("10.1.0.1:5432", $"{set.Choose(default, out _)!.EndPoint}");
+        Assert.Equal("10.1.0.1:5432", $"{set.Acquire(default, out _)!.EndPoint}");
     }
 
     public ValueTask DisposeAsync() => _network.DisposeAsync();
@@ -222,16 +222,16 @@ public sealed class TargetSetTests : IAsyncDisposable
     private static TargetEntry Entry(string name) =>
         new() { Name = name, Target = new Target($"10.0.0.{name[0] - 'a' + 1}", 5432) };
 
-    private static string Take(TargetSet set, int count, SessionAttrs attrs = SessionAttrs.Any) =>
+    private static string Select(TargetSet set, int count, SessionAttrs attrs = SessionAttrs.Any) =>
         string.Join(
             ' ',
             Enumerable
                 .Range(0, count)
                 .Select(_ =>
                 {
-                    var member = set.Choose(new BalanceRequest(Attrs: attrs), out var _)!;
-                    TargetSet.Give(member);
-                    return member.Name;
+                    var target = set.Acquire(new BalanceRequest(RequiredRole: attrs), out var _)!;
+                    TargetSet.Release(target);
+                    return target.Name;
                 })
         );
 
@@ -240,7 +240,7 @@ public sealed class TargetSetTests : IAsyncDisposable
 
     private TargetSet Create(Resolver resolver, params TargetEntry[] entries) => Create(resolver, _ => { }, entries);
 
-    private TargetSet Create(Resolver resolver, Action<Member> gone, params TargetEntry[] entries)
+    private TargetSet Create(Resolver resolver, Action<TargetState> removed, params TargetEntry[] entries)
     {
         PoolerLog log = new(new LogLines(), () => new LogSwitches(true, true, true));
         TargetServices services = new(_network.Reactors, resolver, log, _ => new CheckAccess(
@@ -248,7 +248,7 @@ public sealed class TargetSetTests : IAsyncDisposable
             "dcp"
         ))
         {
-            Gone = gone,
+            OnAddressRemoved = removed,
         };
         return new TargetSet("app", services, BalanceChoice.RoundRobin, entries, new Random(1));
     }

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
-using Dcp.Server.Metrics;
-using Dcp.Server.Web.Export;
+using Dcp.Server.Telemetry;
+using Dcp.Server.Web.Exporters;
 
 namespace Dcp.Tests.Web;
 
@@ -14,28 +14,28 @@ public sealed partial class ExpositionTests
     )]
     public async Task Every_line_is_a_comment_or_a_sample_of_a_declared_metric(string accept, string type)
     {
-        await using var web = await WebPooling.StartAsync();
-        web.Pooling.Connect("a", "app").Query("SELECT 1");
+        await using var web = await WebHarness.StartAsync();
+        web.Harness.Connect("a", "app").Query("SELECT 1");
 
-        var (status, body, message) = await web.GetAsync("/metrics", WebPooling.Token, ("Accept", accept));
+        var (status, body, message) = await web.GetAsync("/metrics", WebHarness.Token, ("Accept", accept));
 
         Assert.Equal(200, status);
         Assert.Equal(type, message.Content.Headers.ContentType!.ToString());
         var isOpen = accept.StartsWith("application", StringComparison.Ordinal);
         Assert.Equal(isOpen, body.EndsWith("# EOF\n", StringComparison.Ordinal));
         HashSet<string> declared = [];
-        HashSet<string> seen = [];
+        HashSet<string> actual = [];
         foreach (var line in body.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
                 Assert.True(declared.Add(line.Split(' ')[2]), line);
             if (line[0] == '#')
                 continue;
-            Assert.Matches(Sample(), line);
-            Assert.True(seen.Add(line[..line.LastIndexOf(' ')]), $"twice: {line}");
+            Assert.Matches(SampleRegex(), line);
+            Assert.True(actual.Add(line[..line.LastIndexOf(' ')]), $"twice: {line}");
             var name = line.Split('{', ' ')[0];
             Assert.Contains(declared, known =>
-                name == known || name == known + "_total" || Suffix().Replace(name, "") == known
+                name == known || name == known + "_total" || SuffixRegex().Replace(name, "") == known
             );
         }
 
@@ -67,7 +67,7 @@ public sealed partial class ExpositionTests
     public void Buckets_are_cumulated_and_end_with_all()
     {
         MetricFamily family = new("dcp.x", "s", MetricType.Histogram, "X.");
-        family.Points.Add(new MetricPoint([], 0, Figures((0.001, 2), (0.5, 1), (100, 1))));
+        family.Points.Add(new MetricPoint([], 0, CreateStats((0.001, 2), (0.5, 1), (100, 1))));
 
         var lines = System.Text.Encoding.UTF8.GetString(PrometheusExposition.Write([family], false)).Split('\n');
 
@@ -83,7 +83,7 @@ public sealed partial class ExpositionTests
     public void A_native_histogram_has_its_buckets_in_spans()
     {
         MetricFamily family = new("dcp.x", "s", MetricType.Histogram, "X.");
-        family.Points.Add(new MetricPoint([], 0, Figures((0, 7), (1, 3), (1.01, 5), (4, 2))));
+        family.Points.Add(new MetricPoint([], 0, CreateStats((0, 7), (1, 3), (1.01, 5), (4, 2))));
 
         var histogram = ProtobufReader
             .Read(
@@ -109,22 +109,22 @@ public sealed partial class ExpositionTests
         Assert.Equal([3L, 2L, -3L], ProtobufReader.Packed(fields.Single(field => field.Number == 13).Bytes));
     }
 
-    private static LatencyFigures Figures(params (double Seconds, int Times)[] values)
+    private static LatencyStats CreateStats(params (double Seconds, int Times)[] values)
     {
         Latencies latencies = new(LatencyBuckets.For(TimeProvider.System));
         foreach (var (seconds, times) in values)
             latencies.Record(LatencyKind.Wait, (long)(seconds * TimeProvider.System.TimestampFrequency), times);
-        LatencyFigures figures = new();
-        latencies.AddTo(LatencyKind.Wait, figures);
-        return figures;
+        LatencyStats stats = new();
+        latencies.AddTo(LatencyKind.Wait, stats);
+        return stats;
     }
 
     [GeneratedRegex(
         @"^[a-z_]+(\{[a-z_]+=""[^""\\]*""(,[a-z_]+=""[^""\\]*"")*\})? (-?[0-9.e+-]+|NaN)$",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex Sample();
+    private static partial Regex SampleRegex();
 
     [GeneratedRegex("_(bucket|sum|count)$")]
-    private static partial Regex Suffix();
+    private static partial Regex SuffixRegex();
 }

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Web;
 
@@ -14,7 +14,7 @@ public sealed partial class GrafanaTests
         """;
 
     /// <summary>Labels that Prometheus adds, or creates for a histogram.</summary>
-    private static readonly string[] s_ofPrometheus = ["instance", "job", "le"];
+    private static readonly string[] s_prometheusLabels = ["instance", "job", "le"];
 
     [Fact]
     public async Task Every_metric_and_label_is_exported()
@@ -24,8 +24,8 @@ public sealed partial class GrafanaTests
         Assert.True(expressions.Count > 40, $"{expressions.Count} expressions were found");
         foreach (var expression in expressions)
         {
-            var names = Word()
-                .Matches(Inert(expression))
+            var names = WordRegex()
+                .Matches(StripLiterals(expression))
                 .Select(match => match.Value)
                 .Where(word =>
                     word.StartsWith("dcp_", StringComparison.Ordinal)
@@ -35,7 +35,7 @@ public sealed partial class GrafanaTests
                 .ToList();
             // "up" is Prometheus' own: whether a node could be asked at all.
             Assert.True(names.Count > 0 || expression.StartsWith("up{", StringComparison.Ordinal), expression);
-            HashSet<string> labels = [.. s_ofPrometheus];
+            HashSet<string> labels = [.. s_prometheusLabels];
             foreach (var name in names)
             {
                 Assert.True(exported.TryGetValue(name, out var known), $"{name} is not exported: {expression}");
@@ -51,7 +51,7 @@ public sealed partial class GrafanaTests
     public void Texts_of_alerts_name_labels_of_their_metrics()
     {
         var text = File.ReadAllText(Path.Combine(Repository.Root, "docs", "grafana", "alerts.yml"));
-        var used = LabelInText().Matches(text).Select(match => match.Groups[1].Value).Distinct();
+        var used = LabelInTextRegex().Matches(text).Select(match => match.Groups[1].Value).Distinct();
 
         HashSet<string> known =
         [
@@ -73,9 +73,14 @@ public sealed partial class GrafanaTests
         var panels = Document().RootElement.GetProperty("panels").EnumerateArray().ToList();
         Assert.Equal(panels.Count, panels.Select(panel => panel.GetProperty("id").GetInt32()).Distinct().Count());
         HashSet<(int, int)> taken = [];
-        foreach (var place in panels.Select(panel => panel.GetProperty("gridPos")))
+        foreach (var gridPosition in panels.Select(panel => panel.GetProperty("gridPos")))
         {
-            var (x, y, w, h) = (Of(place, "x"), Of(place, "y"), Of(place, "w"), Of(place, "h"));
+            var (x, y, w, h) = (
+                GetCoordinate(gridPosition, "x"),
+                GetCoordinate(gridPosition, "y"),
+                GetCoordinate(gridPosition, "w"),
+                GetCoordinate(gridPosition, "h")
+            );
             Assert.True(x + w <= 24, "a panel is wider than the page");
             for (var i = x; i < x + w; i++)
             {
@@ -84,25 +89,25 @@ public sealed partial class GrafanaTests
             }
         }
 
-        static int Of(JsonElement place, string name) => place.GetProperty(name).GetInt32();
+        static int GetCoordinate(JsonElement gridPosition, string name) => gridPosition.GetProperty(name).GetInt32();
     }
 
     /// <summary>Labels by the name of a metric as it is asked for.</summary>
     private static async Task<Dictionary<string, HashSet<string>>> ExportedAsync()
     {
-        await using var web = await WebPooling.StartAsync(more: More);
-        var client = web.Pooling.Connect("a", "app");
+        await using var web = await WebHarness.StartAsync(extra: More);
+        var client = web.Harness.Connect("a", "app");
         client.Query("SELECT 1");
-        web.Pooling.Connect("b", "nonesuch");
+        web.Harness.Connect("b", "nonesuch");
         for (var i = 0; i < 5; i++)
-            web.Pooling.Transport.Advance(TimeSpan.FromSeconds(1));
+            web.Harness.Transport.Advance(TimeSpan.FromSeconds(1));
         var (_, body, _) = await web.GetAsync("/metrics");
         Dictionary<string, HashSet<string>> exported = [];
         foreach (var line in body.Split('\n').Where(line => line.Length > 0 && line[0] != '#'))
         {
-            var name = Word().Match(line).Value;
+            var name = WordRegex().Match(line).Value;
             var labels = line.Contains('{', StringComparison.Ordinal)
-                ? LabelOfSample().Matches(line).Select(match => match.Groups[1].Value)
+                ? LabelOfSampleRegex().Matches(line).Select(match => match.Groups[1].Value)
                 : [];
             if (!exported.TryGetValue(name, out var known))
                 exported[name] = known = [];
@@ -134,7 +139,8 @@ public sealed partial class GrafanaTests
                 .EnumerateArray()
                 .Where(variable => variable.GetProperty("type").GetString() == "query")
         )
-            yield return LabelValues().Replace(variable.GetProperty("definition").GetString()!, "sum by ($2) ($1)");
+            yield return LabelValuesRegex()
+                .Replace(variable.GetProperty("definition").GetString()!, "sum by ($2) ($1)");
     }
 
     /// <summary>The values of <c>expr:</c>, on one line or as a block.</summary>
@@ -159,18 +165,18 @@ public sealed partial class GrafanaTests
     }
 
     /// <summary>Removes quoted text and labels, because neither is a metric.</summary>
-    private static string Inert(string expression) =>
-        Grouping().Replace(Selector().Replace(Quoted().Replace(expression, ""), ""), "");
+    private static string StripLiterals(string expression) =>
+        GroupingRegex().Replace(SelectorRegex().Replace(QuotedRegex().Replace(expression, ""), ""), "");
 
     private static IEnumerable<string> Labels(string expression)
     {
-        var bare = Quoted().Replace(expression, "");
-        return Selector()
+        var bare = QuotedRegex().Replace(expression, "");
+        return SelectorRegex()
             .Matches(bare)
-            .SelectMany(match => LabelOfSelector().Matches(match.Value))
+            .SelectMany(match => LabelOfSelectorRegex().Matches(match.Value))
             .Select(match => match.Groups[1].Value)
             .Concat(
-                Grouping()
+                GroupingRegex()
                     .Matches(bare)
                     .SelectMany(match => match.Groups[1].Value.Split(','))
                     .Select(label => label.Trim())
@@ -178,26 +184,26 @@ public sealed partial class GrafanaTests
     }
 
     [GeneratedRegex(@"[a-zA-Z_][a-zA-Z0-9_]*")]
-    private static partial Regex Word();
+    private static partial Regex WordRegex();
 
     [GeneratedRegex("\"[^\"]*\"")]
-    private static partial Regex Quoted();
+    private static partial Regex QuotedRegex();
 
     [GeneratedRegex(@"\{[^}]*\}")]
-    private static partial Regex Selector();
+    private static partial Regex SelectorRegex();
 
     [GeneratedRegex(@"([a-zA-Z_][a-zA-Z0-9_]*)\s*(?:=~|!~|!=|=)")]
-    private static partial Regex LabelOfSelector();
+    private static partial Regex LabelOfSelectorRegex();
 
     [GeneratedRegex(@"\b(?:by|without|on|ignoring)\s*\(([^)]*)\)")]
-    private static partial Regex Grouping();
+    private static partial Regex GroupingRegex();
 
     [GeneratedRegex("([a-zA-Z_][a-zA-Z0-9_]*)=\"")]
-    private static partial Regex LabelOfSample();
+    private static partial Regex LabelOfSampleRegex();
 
     [GeneratedRegex(@"label_values\((.*), (\w+)\)")]
-    private static partial Regex LabelValues();
+    private static partial Regex LabelValuesRegex();
 
     [GeneratedRegex(@"\$labels\.(\w+)")]
-    private static partial Regex LabelInText();
+    private static partial Regex LabelInTextRegex();
 }

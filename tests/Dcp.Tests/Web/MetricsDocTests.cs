@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using Dcp.Server.Web.Export;
+using Dcp.Server.Web.Exporters;
 using Dcp.Tests.Admin;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.Tests.Web;
 
@@ -11,7 +11,7 @@ public sealed partial class MetricsDocTests
     private const string Page = "docs/monitoring.md";
 
     /// <summary>Labels that the page explains only once.</summary>
-    private static readonly string[] s_usual =
+    private static readonly string[] s_common =
     [
         "db_client_connection_pool_name",
         "db_namespace",
@@ -25,19 +25,21 @@ public sealed partial class MetricsDocTests
     [Fact]
     public async Task The_page_has_every_metric()
     {
-        await using var pooling = await Pooling.StartAsync(
+        await using var harness = await PoolerHarness.StartAsync(
             "[frontend in]\nbind = 10.0.0.9:7000\nserver one = 10.0.0.1:5432"
         );
-        pooling.Connect("a", "app").Query("SELECT 1");
-        pooling.Connect("b", "nonesuch");
+        harness.Connect("a", "app").Query("SELECT 1");
+        harness.Connect("b", "nonesuch");
         GeneratedPart.Check(
             Page,
             "metrics",
             GeneratedPart.Table(
                 "metric | kind | meaning",
                 MetricsCollector
-                    .Collect(pooling.Pooler, TimeProvider.System)
-                    .Select(family => $"`{family.PrometheusName}{LabelsOf(family)}` | {KindOf(family)} | {family.Help}")
+                    .Collect(harness.Pooler, TimeProvider.System)
+                    .Select(family =>
+                        $"`{family.PrometheusName}{GetLabels(family)}` | {GetKind(family)} | {family.Help}"
+                    )
             )
         );
     }
@@ -49,35 +51,35 @@ public sealed partial class MetricsDocTests
             "alerts",
             GeneratedPart.Table(
                 "alert | severity | fires when | what to do",
-                from Match match in Alert().Matches(Repository.Read("docs/grafana/alerts.yml"))
+                from Match match in AlertRegex().Matches(Repository.Read("docs/grafana/alerts.yml"))
                 select $"`{match.Groups[1].Value}` | {match.Groups[2].Value} | {Plain(match.Groups[3].Value)} | "
                     + Plain(match.Groups[4].Value)
             )
         );
 
-    private static string LabelsOf(MetricFamily family)
+    private static string GetLabels(MetricFamily family)
     {
         var labels = family
             .Points.SelectMany(point => point.Labels)
-            .Select(label => PrometheusNames.Of(label.Name))
+            .Select(label => PrometheusNames.Convert(label.Name))
             .Distinct()
-            .Except(s_usual);
+            .Except(s_common);
         var text = string.Join(',', labels);
         return text.Length > 0 ? $"{{{text}}}" : "";
     }
 
-    private static string KindOf(MetricFamily family) =>
+    private static string GetKind(MetricFamily family) =>
         family.Type is MetricType.Counter or MetricType.Histogram ? family.Type.ToString().ToLowerInvariant() : "gauge";
 
     /// <summary>Replaces the parts that Prometheus fills in by an ellipsis.</summary>
-    private static string Plain(string text) => Template().Replace(text.Trim('"'), "…");
+    private static string Plain(string text) => TemplateRegex().Replace(text.Trim('"'), "…");
 
     [GeneratedRegex(
         @"- alert: (\w+)\n.*?severity: (\w+).*?summary: ([^\n]*)\n\s*description: ([^\n]*)",
         RegexOptions.Singleline
     )]
-    private static partial Regex Alert();
+    private static partial Regex AlertRegex();
 
     [GeneratedRegex(@"\{\{.*?\}\}")]
-    private static partial Regex Template();
+    private static partial Regex TemplateRegex();
 }

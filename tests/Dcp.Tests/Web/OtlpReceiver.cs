@@ -9,10 +9,10 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly HttpListener _listener = new();
     private readonly Task _loop;
-    private readonly SemaphoreSlim _came = new(0);
+    private readonly SemaphoreSlim _received = new(0);
 
     /// <summary>A listener that is being closed may leave a new wait unanswered forever.</summary>
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _stop = new();
 
     internal OtlpReceiver()
     {
@@ -21,7 +21,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
         _loop = Task.Run(ServeAsync);
     }
 
-    internal int Port { get; } = Ports.Free();
+    internal int Port { get; } = Ports.Reserve();
 
     internal ConcurrentQueue<(string Path, string? Type, string? Key, byte[] Body)> Requests { get; } = new();
 
@@ -29,13 +29,13 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     internal string? RetryAfter { get; set; }
 
-    internal byte[] Answer { get; set; } = [];
+    internal byte[] ResponseBody { get; set; } = [];
 
     /// <summary>The next one that came.</summary>
     internal async Task<(string Path, string? Type, string? Key, byte[] Body)> NextAsync()
     {
         Assert.True(
-            await _came.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken),
+            await _received.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken),
             "no metrics came"
         );
         Assert.True(Requests.TryDequeue(out var request));
@@ -44,20 +44,20 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _stop.CancelAsync();
         _listener.Close();
         await _loop;
-        _end.Dispose();
-        _came.Dispose();
+        _stop.Dispose();
+        _received.Dispose();
     }
 
     private async Task ServeAsync()
     {
-        while (!_end.IsCancellationRequested)
+        while (!_stop.IsCancellationRequested)
         {
             try
             {
-                var context = await _listener.GetContextAsync().WaitAsync(_end.Token);
+                var context = await _listener.GetContextAsync().WaitAsync(_stop.Token);
                 using MemoryStream body = new();
                 await context.Request.InputStream.CopyToAsync(body);
                 var request = (
@@ -70,7 +70,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                 if (RetryAfter is { } after)
                     context.Response.AddHeader("Retry-After", after);
                 context.Response.ContentType = "application/x-protobuf";
-                await context.Response.OutputStream.WriteAsync(Answer);
+                await context.Response.OutputStream.WriteAsync(ResponseBody);
                 context.Response.Close();
                 Requests.Enqueue(request);
             }
@@ -82,11 +82,11 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                             or OperationCanceledException
                 )
             {
-                // The receiver ends, or the client has left before the answer, as an exporter does at its end.
+                // The receiver ends, or the client has left before the response, as an exporter does at its end.
                 continue;
             }
 
-            _came.Release();
+            _received.Release();
         }
     }
 }

@@ -16,13 +16,13 @@ public sealed class OtlpSpansTests
         await using OtlpReceiver receiver = new();
         await using var world = Start(receiver, "0%");
         var (one, two) = (world.Login(), world.Login());
-        one.Query("sleep 900");
+        one.SendQuery("sleep 900");
         world.Run();
-        two.Query($"sleep 100 /*traceparent='00-{Trace}-{Parent}-01'*/");
+        two.SendQuery($"sleep 100 /*traceparent='00-{Trace}-{Parent}-01'*/");
         world.AdvanceSeconds(2);
-        one.Ask($"echo 1 /*traceparent='00-{Trace}-{Parent}-00'*/");
+        one.Execute($"echo 1 /*traceparent='00-{Trace}-{Parent}-00'*/");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
         var (path, type, _, body) = await receiver.NextAsync();
         Assert.Equal(("/v1/traces", "application/x-protobuf"), (path, type));
@@ -68,9 +68,9 @@ public sealed class OtlpSpansTests
     {
         await using OtlpReceiver receiver = new();
         await using var world = Start(receiver, "100%");
-        world.Login().Ask("fail 42P01");
+        world.Login().Execute("fail 42P01");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
         var span = OtlpReader
             .ReadSpans((await receiver.NextAsync()).Body)
@@ -90,16 +90,16 @@ public sealed class OtlpSpansTests
         await using OtlpReceiver receiver = new() { Status = 500 };
         await using var world = Start(receiver, "100%");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
         var client = world.Login();
         for (var i = 0; i < 3; i++)
         {
-            client.Ask("echo 1");
+            client.Execute("echo 1");
             await receiver.NextAsync();
         }
 
         await exporter.DisposeAsync();
-        Assert.Equal((0, 3), (world.Pooler.Host.Spans.Sent, world.Pooler.Host.Spans.Lost));
+        Assert.Equal((0, 3), (world.Pooler.Host.Spans.SentCount, world.Pooler.Host.Spans.DroppedCount));
         Assert.Equal(1, world.Log.Count("returned 500"));
         world.AssertClean();
     }
@@ -109,9 +109,9 @@ public sealed class OtlpSpansTests
     {
         await using OtlpReceiver receiver = new();
         await using var world = Start(receiver, "100%", "[databases]\nalias = host=10.0.0.1 dbname=app");
-        world.Login("alice", "alias").Ask("echo 1");
+        world.Login("alice", "alias").Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
         var attributes = OtlpReader
             .ReadSpans((await receiver.NextAsync()).Body)
@@ -130,13 +130,13 @@ public sealed class OtlpSpansTests
     [Theory]
     [InlineData(429)]
     [InlineData(503)]
-    public async Task Spans_that_an_overloaded_receiver_refuses_are_sent_again(int status)
+    public async Task Spans_that_an_overloaded_receiver_rejects_are_sent_again(int status)
     {
         await using OtlpReceiver receiver = new() { Status = status };
         await using var world = Start(receiver, "100%");
-        world.Login().Ask("echo 1");
+        world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
         await receiver.NextAsync();
         receiver.Status = 200;
 
@@ -149,12 +149,12 @@ public sealed class OtlpSpansTests
     {
         await using OtlpReceiver receiver = new() { Status = 429, RetryAfter = "1800" };
         await using var world = Start(receiver, "100%");
-        world.Login().Ask("echo 1");
+        world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
         await receiver.NextAsync();
-        await UntilAsync(() => world.Log.Count("retrying in 1800 s") == 1);
-        Assert.Equal(0, world.Pooler.Host.Spans.Lost);
+        await WaitUntilAsync(() => world.Log.Count("retrying in 1800 s") == 1);
+        Assert.Equal(0, world.Pooler.Host.Spans.DroppedCount);
 
         await exporter.DisposeAsync();
         Assert.Empty(receiver.Requests);
@@ -166,13 +166,13 @@ public sealed class OtlpSpansTests
     public async Task Only_the_rejected_spans_of_an_accepted_message_are_lost()
     {
         // ExportTraceServiceResponse { partial_success { rejected_spans: 1 } }
-        await using OtlpReceiver receiver = new() { Answer = [0x0a, 0x02, 0x08, 0x01] };
+        await using OtlpReceiver receiver = new() { ResponseBody = [0x0a, 0x02, 0x08, 0x01] };
         await using var world = Start(receiver, "100%");
         var client = world.Login();
         for (var i = 0; i < 3; i++)
-            client.Ask("echo 1");
+            client.Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
-        exporter.Configure(world.Pooler.Host.Catalog.Config.Metrics);
+        exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
         Assert.Equal((2, 1), await CountedAsync(world, spans: 3));
         world.AssertClean();
@@ -190,14 +190,14 @@ public sealed class OtlpSpansTests
         );
 
         Assert.Equal("http://127.0.0.1:4318/v1/traces", $"{config!.Metrics!.TracesEndpoint}");
-        Assert.Equal(share, config.Metrics.TracesShare, precision: 9);
+        Assert.Equal(share, config.Metrics.TraceSampleRate, precision: 9);
     }
 
-    private static World Start(OtlpReceiver receiver, string share, string more = "") =>
+    private static World Start(OtlpReceiver receiver, string share, string extra = "") =>
         World.Start(
             $"""
             default_pool_size = 1
-            {more}
+            {extra}
             [metrics]
             otlp_traces_endpoint = http://127.0.0.1:{receiver.Port}
             otlp_traces_share = {share}
@@ -209,15 +209,15 @@ public sealed class OtlpSpansTests
     private static async Task<(long Sent, long Lost)> CountedAsync(World world, int spans = 1)
     {
         var queue = world.Pooler.Host.Spans;
-        await UntilAsync(() => queue.Sent + queue.Lost >= spans);
-        return (queue.Sent, queue.Lost);
+        await WaitUntilAsync(() => queue.SentCount + queue.DroppedCount >= spans);
+        return (queue.SentCount, queue.DroppedCount);
     }
 
-    private static async Task UntilAsync(Func<bool> isSo)
+    private static async Task WaitUntilAsync(Func<bool> condition)
     {
-        for (var i = 0; i < 6000 && !isSo(); i++)
+        for (var i = 0; i < 6000 && !condition(); i++)
             await Task.Delay(10, TestContext.Current.CancellationToken);
-        Assert.True(isSo());
+        Assert.True(condition());
     }
 
     private static string Hex(OtlpNode span, string name) => Convert.ToHexStringLower(span.Value<byte[]>(name));

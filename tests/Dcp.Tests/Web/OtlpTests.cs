@@ -13,11 +13,11 @@ public sealed class OtlpTests
     public async Task A_receiver_gets_every_metric_by_the_conventions_names()
     {
         await using OtlpReceiver receiver = new();
-        await using var pooling = await Pooling.StartAsync();
-        pooling.Connect("a", "app").Query("SELECT 1");
-        await using OtlpExporter exporter = new(pooling.Pooler, TimeProvider.System);
+        await using var harness = await PoolerHarness.StartAsync();
+        harness.Connect("a", "app").Query("SELECT 1");
+        await using OtlpExporter exporter = new(harness.Pooler, TimeProvider.System);
         exporter.Configure(
-            Config(receiver) with
+            CreateConfig(receiver) with
             {
                 Headers = [new("X-Key", "secret")],
                 Attributes = [new("deployment.environment.name", "test"), new("service.name", "front")],
@@ -62,16 +62,16 @@ public sealed class OtlpTests
     [Fact]
     public async Task A_histogram_s_buckets_are_where_the_time_was()
     {
-        await using var pooling = await Pooling.StartAsync("default_pool_size = 1");
-        var first = pooling.Connect("a", "app");
-        var second = pooling.Connect("b", "app");
+        await using var harness = await PoolerHarness.StartAsync("default_pool_size = 1");
+        var first = harness.Connect("a", "app");
+        var second = harness.Connect("b", "app");
         first.Query("BEGIN");
         second.Query("SELECT 1");
-        pooling.Transport.Advance(TimeSpan.FromSeconds(2));
+        harness.Transport.Advance(TimeSpan.FromSeconds(2));
         first.Query("COMMIT");
         await using OtlpReceiver receiver = new();
-        await using OtlpExporter exporter = new(pooling.Pooler, TimeProvider.System);
-        exporter.Configure(Config(receiver));
+        await using OtlpExporter exporter = new(harness.Pooler, TimeProvider.System);
+        exporter.Configure(CreateConfig(receiver));
 
         var wait = OtlpReader
             .Read((await receiver.NextAsync()).Body)
@@ -97,32 +97,32 @@ public sealed class OtlpTests
     }
 
     [Fact]
-    public async Task A_receiver_that_refuses_is_complained_of_once_and_its_return_is_noted()
+    public async Task A_failing_receiver_and_its_recovery_are_each_logged_once()
     {
         LogLines log = new();
         await using OtlpReceiver receiver = new() { Status = 503 };
-        await using var pooling = await Pooling.StartAsync(logger: log);
-        await using OtlpExporter exporter = new(pooling.Pooler, TimeProvider.System);
-        exporter.Configure(Config(receiver));
+        await using var harness = await PoolerHarness.StartAsync(logger: log);
+        await using OtlpExporter exporter = new(harness.Pooler, TimeProvider.System);
+        exporter.Configure(CreateConfig(receiver));
         for (var i = 0; i < 3; i++)
             await receiver.NextAsync();
         receiver.Status = 200;
         await WaitForLogAsync(log, "is accepting metrics again");
 
         // ExportMetricsServiceResponse { partial_success { rejected_data_points: 3, error_message: "no" } }
-        receiver.Answer = [0x0a, 0x06, 0x08, 0x03, 0x12, 0x02, (byte)'n', (byte)'o'];
+        receiver.ResponseBody = [0x0a, 0x06, 0x08, 0x03, 0x12, 0x02, (byte)'n', (byte)'o'];
         await WaitForLogAsync(log, "3 of the metrics were rejected: no");
         Assert.Single(log.Lines, line => line.Contains("returned 503", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task Nothing_that_stops_it_takes_long_and_the_last_figures_are_sent()
+    public async Task Stopping_is_quick_and_sends_the_last_metrics()
     {
         LogLines log = new();
         await using OtlpReceiver receiver = new();
-        await using var pooling = await Pooling.StartAsync(logger: log);
-        OtlpExporter exporter = new(pooling.Pooler, new ManualTime());
-        exporter.Configure(Config(receiver) with { OtlpInterval = TimeSpan.FromHours(1) });
+        await using var harness = await PoolerHarness.StartAsync(logger: log);
+        OtlpExporter exporter = new(harness.Pooler, new ManualTime());
+        exporter.Configure(CreateConfig(receiver) with { OtlpInterval = TimeSpan.FromHours(1) });
         await WaitForLogAsync(log, "otlp: sending metrics to");
         await exporter.DisposeAsync();
 
@@ -135,14 +135,14 @@ public sealed class OtlpTests
     public async Task A_version_with_a_commit_is_a_valid_name_of_the_sender()
     {
         await using OtlpReceiver receiver = new();
-        await using var pooling = await Pooling.StartAsync();
+        await using var harness = await PoolerHarness.StartAsync();
         using OtlpSender sender = new(
             "metrics",
-            Config(receiver).OtlpEndpoint!,
+            CreateConfig(receiver).OtlpEndpoint!,
             TimeSpan.FromSeconds(1),
-            Config(receiver),
+            CreateConfig(receiver),
             "dcp 1.2.3 (0a1b2c3)",
-            pooling.Pooler.Log,
+            harness.Pooler.Log,
             TimeProvider.System
         );
 
@@ -185,7 +185,7 @@ public sealed class OtlpTests
     }
 
     [Fact]
-    public void Answers_that_make_no_sense_are_no_problem()
+    public void Responses_that_make_no_sense_are_not_a_problem()
     {
         Assert.Null(OtlpResponse.Read([], "metrics").Problem);
         Assert.Null(OtlpResponse.Read([0x0a, 0xff], "metrics").Problem);
@@ -195,7 +195,7 @@ public sealed class OtlpTests
             .Sample(bytes => OtlpResponse.Read(bytes, "metrics").Problem is null or { Length: < 400 }, iter: 10_000);
     }
 
-    private static MetricsConfig Config(OtlpReceiver receiver) =>
+    private static MetricsConfig CreateConfig(OtlpReceiver receiver) =>
         new()
         {
             OtlpEndpoint = new Uri($"http://127.0.0.1:{receiver.Port}/v1/metrics"),

@@ -25,7 +25,7 @@ public sealed class ProxiedRequestsTests
         int status
     )
     {
-        await using var web = await WebPooling.StartAsync(more: $"accept_proxy_from = {balancer}");
+        await using var web = await WebHarness.StartAsync(extra: $"accept_proxy_from = {balancer}");
         var cancellation = TestContext.Current.CancellationToken;
         var bytes = Encoding.Latin1.GetBytes(
             $"{header}{method} /ready HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n"
@@ -38,10 +38,10 @@ public sealed class ProxiedRequestsTests
             foreach (var chunk in bytes.Chunk(piece))
                 await client.GetStream().WriteAsync(chunk, cancellation);
 
-            using StreamReader answer = new(client.GetStream());
+            using StreamReader response = new(client.GetStream());
             Assert.StartsWith(
                 $"HTTP/1.1 {status} ",
-                await answer.ReadLineAsync(cancellation),
+                await response.ReadLineAsync(cancellation),
                 StringComparison.Ordinal
             );
         }

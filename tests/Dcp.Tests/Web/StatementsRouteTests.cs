@@ -8,20 +8,20 @@ public sealed class StatementsRouteTests
     [Fact]
     public async Task The_most_expensive_statements_are_given_as_JSON()
     {
-        await using var web = await WebPooling.StartAsync(more: "track_statements = 1");
-        var client = web.Pooling.Connect("a", "app");
+        await using var web = await WebHarness.StartAsync(extra: "track_statements = 1");
+        var client = web.Harness.Connect("a", "app");
         client.Query("SELECT 'secret'");
         client.Query("SELECT 'other'");
-        var asked = web.GetAsync("/api/statements");
-        while (!asked.IsCompleted)
+        var pendingRequest = web.GetAsync("/api/statements");
+        while (!pendingRequest.IsCompleted)
         {
-            web.Pooling.Transport.Run();
+            web.Harness.Transport.Run();
             await Task.Yield();
         }
 
-        using var answer = JsonDocument.Parse((await asked).Body);
-        Assert.True(answer.RootElement.GetProperty("on").GetBoolean());
-        var statement = Assert.Single(answer.RootElement.GetProperty("statements").EnumerateArray());
+        using var response = JsonDocument.Parse((await pendingRequest).Body);
+        Assert.True(response.RootElement.GetProperty("on").GetBoolean());
+        var statement = Assert.Single(response.RootElement.GetProperty("statements").EnumerateArray());
         Assert.Equal("select ?", statement.GetProperty("statement").GetString());
         Assert.Equal("app", statement.GetProperty("database").GetString());
         Assert.Equal(2, statement.GetProperty("calls").GetInt32());

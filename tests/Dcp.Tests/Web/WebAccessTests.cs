@@ -15,14 +15,14 @@ public sealed class WebAccessTests
     [InlineData("/api/statements")]
     [InlineData("/api/state-causes")]
     [InlineData("/api/me")]
-    public async Task Strangers_get_no_data(string path)
+    public async Task Unauthenticated_clients_get_no_data(string path)
     {
-        await using var web = await WebPooling.StartAsync();
+        await using var web = await WebHarness.StartAsync();
 
         Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path)).Status);
         Assert.Equal(401, (await web.GetAsync(path, "0123456789abcdef-wrong")).Status);
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebPooling.Basic("anna", "wrong"))).Status);
-        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebPooling.Basic("nobody", "secret"))).Status);
+        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.Basic("anna", "wrong"))).Status);
+        Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, path, WebHarness.Basic("nobody", "secret"))).Status);
         Assert.Equal(
             401,
             (
@@ -41,51 +41,54 @@ public sealed class WebAccessTests
     [Fact]
     public async Task Readiness_fails_while_no_user_can_log_in()
     {
-        await using var web = await WebPooling.StartAsync(more: "auth_type = md5\nauth_file = /nowhere");
-        Assert.Equal((503, "no user can log in\n"), Of(await web.SendAsync(HttpMethod.Get, "/ready")));
+        await using var web = await WebHarness.StartAsync(extra: "auth_type = md5\nauth_file = /nowhere");
+        Assert.Equal((503, "no user can log in\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
 
-        web.Pooling.Pooler.Set("auth_user", "app");
+        web.Harness.Pooler.Set("auth_user", "app");
         Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/ready")).Status);
     }
 
     [Fact]
     public async Task Readiness_is_public_and_fails_while_clients_are_drained()
     {
-        await using var web = await WebPooling.StartAsync();
-        Assert.Equal((200, "ready\n"), Of(await web.SendAsync(HttpMethod.Get, "/ready")));
+        await using var web = await WebHarness.StartAsync();
+        Assert.Equal((200, "ready\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
 
-        web.Pooling.Pooler.Host.Draining.Begin(System.Net.IPAddress.Loopback);
-        Assert.Equal((503, "draining\n"), Of(await web.SendAsync(HttpMethod.Get, "/ready")));
-        web.Pooling.Pooler.Host.Draining.Accept(System.Net.IPAddress.Loopback);
+        web.Harness.Pooler.Host.Draining.Begin(System.Net.IPAddress.Loopback);
+        Assert.Equal((503, "draining\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
+        web.Harness.Pooler.Host.Draining.Cancel(System.Net.IPAddress.Loopback);
         Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/ready")).Status);
 
-        web.Pooling.Pooler.Shutdown(Dcp.Server.Admin.ShutdownMode.WaitForClients);
-        Assert.Equal((503, "shutting down\n"), Of(await web.SendAsync(HttpMethod.Get, "/ready")));
+        web.Harness.Pooler.Shutdown(Dcp.Server.Admin.ShutdownMode.WaitForClients);
+        Assert.Equal((503, "shutting down\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
     }
 
     [Fact]
-    public async Task A_viewer_looks_and_changes_nothing()
+    public async Task A_viewer_can_read_but_not_change_anything()
     {
-        await using var web = await WebPooling.StartAsync();
+        await using var web = await WebHarness.StartAsync();
         foreach (
-            var who in (AuthenticationHeaderValue[])[new("Bearer", WebPooling.Token), WebPooling.Basic("ben", "other")]
+            var credentials in (AuthenticationHeaderValue[])
+                [new("Bearer", WebHarness.Token), WebHarness.Basic("ben", "other")]
         )
         {
-            Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/status", who)).Status);
+            Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/status", credentials)).Status);
             Assert.Equal(
                 403,
-                (await web.SendAsync(HttpMethod.Post, "/api/action", who, """{"action":"pause"}""", s_header)).Status
+                (
+                    await web.SendAsync(HttpMethod.Post, "/api/action", credentials, """{"action":"pause"}""", s_header)
+                ).Status
             );
         }
 
-        Assert.False(web.Pooling.Pooler.Host.Pools.AllPaused);
+        Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
     }
 
     [Fact]
     public async Task An_operator_acts_with_the_header_that_a_foreign_page_cannot_send()
     {
-        await using var web = await WebPooling.StartAsync();
-        AuthenticationHeaderValue token = new("Bearer", WebPooling.OperatorToken);
+        await using var web = await WebHarness.StartAsync();
+        AuthenticationHeaderValue token = new("Bearer", WebHarness.OperatorToken);
         const string pause = """{"action":"pause"}""";
 
         Assert.Equal(403, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause)).Status);
@@ -115,16 +118,16 @@ public sealed class WebAccessTests
                 )
             ).Status
         );
-        Assert.False(web.Pooling.Pooler.Host.Pools.AllPaused);
+        Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
 
         Assert.Equal(200, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_header)).Status);
-        Assert.True(web.Pooling.Pooler.Host.Pools.AllPaused);
+        Assert.True(web.Harness.Pooler.Host.Pools.IsAllPaused);
         Assert.Equal(409, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_header)).Status);
         Assert.Equal(
             200,
             (await web.SendAsync(HttpMethod.Post, "/api/action", token, """{"action":"resume"}""", s_header)).Status
         );
-        Assert.False(web.Pooling.Pooler.Host.Pools.AllPaused);
+        Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
     }
 
     [Theory]
@@ -140,9 +143,9 @@ public sealed class WebAccessTests
     [InlineData("""{"action":{"a":{"b":{"c":1}}}}""", 400)]
     [InlineData("""{"action":""", 400)]
     [InlineData("", 400)]
-    public async Task A_bad_action_is_refused(string body, int status)
+    public async Task A_bad_action_is_rejected(string body, int status)
     {
-        await using var web = await WebPooling.StartAsync();
+        await using var web = await WebHarness.StartAsync();
 
         Assert.Equal(
             status,
@@ -150,7 +153,7 @@ public sealed class WebAccessTests
                 await web.SendAsync(
                     HttpMethod.Post,
                     "/api/action",
-                    new("Bearer", WebPooling.OperatorToken),
+                    new("Bearer", WebHarness.OperatorToken),
                     body,
                     s_header
                 )
@@ -159,9 +162,9 @@ public sealed class WebAccessTests
     }
 
     [Fact]
-    public async Task A_browsers_session_needs_its_own_word_for_actions_and_ends_with_the_logout()
+    public async Task A_browser_session_needs_its_CSRF_token_for_actions_and_ends_with_the_logout()
     {
-        await using var web = await WebPooling.StartAsync();
+        await using var web = await WebHarness.StartAsync();
         Assert.Equal(
             401,
             (await web.SendAsync(HttpMethod.Post, "/api/login", null, """{"user":"anna","password":"wrong"}""")).Status
@@ -204,14 +207,14 @@ public sealed class WebAccessTests
     }
 
     [Fact]
-    public async Task Without_users_every_client_is_a_viewer_and_other_host_names_are_refused()
+    public async Task Without_users_every_client_is_a_viewer_and_other_host_names_are_rejected()
     {
-        await using var pooling = await Dcp.Tests.Admin.Pooling.StartAsync("[web]\nlisten = 127.0.0.1:1");
-        var config = pooling.Pooler.Host.Catalog.Config.Web! with
+        await using var harness = await Dcp.Tests.Admin.PoolerHarness.StartAsync("[web]\nlisten = 127.0.0.1:1");
+        var config = harness.Pooler.Host.Registry.Config.Web! with
         {
             Listen = [new Dcp.Server.Config.BindAddress("127.0.0.1", 0)],
         };
-        await using var server = await Dcp.Server.Web.WebServer.StartAsync(pooling.Pooler, config, TimeProvider.System);
+        await using var server = await Dcp.Server.Web.WebServer.StartAsync(harness.Pooler, config, TimeProvider.System);
         using HttpClient client = new() { BaseAddress = new Uri(server.Addresses.Single()) };
 
         Assert.Contains(
@@ -221,14 +224,14 @@ public sealed class WebAccessTests
         );
         using HttpRequestMessage rebound = new(HttpMethod.Get, "/api/status");
         rebound.Headers.Host = "evil.example.com";
-        using var answer = await client.SendAsync(rebound, TestContext.Current.CancellationToken);
-        Assert.Equal(421, (int)answer.StatusCode);
+        using var response = await client.SendAsync(rebound, TestContext.Current.CancellationToken);
+        Assert.Equal(421, (int)response.StatusCode);
     }
 
     [Fact]
     public async Task The_page_allows_nothing_but_its_own_files()
     {
-        await using var web = await WebPooling.StartAsync();
+        await using var web = await WebHarness.StartAsync();
         foreach (
             var path in (string[])
                 [
@@ -256,6 +259,6 @@ public sealed class WebAccessTests
         }
     }
 
-    private static (int, string) Of((int Status, string Body, HttpResponseMessage Message) answer) =>
-        (answer.Status, answer.Body);
+    private static (int, string) GetStatusAndBody((int Status, string Body, HttpResponseMessage Message) response) =>
+        (response.Status, response.Body);
 }

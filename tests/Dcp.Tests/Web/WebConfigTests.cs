@@ -64,7 +64,7 @@ public sealed class WebConfigTests
         "/x: No such file"
     )]
     [InlineData("lisen = 127.0.0.1:8404\n", "unknown setting \"lisen\"; did you mean \"listen\"?")]
-    public void Mistakes_in_the_section_web_are_reported(string section, params string[] expected)
+    public void Errors_in_the_section_web_are_reported(string section, params string[] expected)
     {
         var (config, problems) = ConfigLoader.LoadText(Head + section, "t.ini");
 
@@ -79,7 +79,7 @@ public sealed class WebConfigTests
     [InlineData("listen = localhost:8404\n")]
     [InlineData("listen = /run/dcp/web.sock\n")]
     [InlineData("listen = 127.9.9.9:1, [::1]:2\n")]
-    public void On_the_loopback_or_when_told_so_nothing_more_is_needed(string section) =>
+    public void On_the_loopback_or_by_opt_in_no_further_setting_is_needed(string section) =>
         Assert.NotNull(ConfigLoader.LoadText(Head + section, "t.ini").Config);
 
     [Fact]

@@ -24,21 +24,26 @@ public sealed class WebLoginTests : IDisposable
     [InlineData("look", "\n\n" + Users, "new", true)]
     [InlineData("look", "user look = viewer 0123456789abcdef\n", "old", false)]
     [InlineData("look", "token look = viewer 0123456789abcdeg\n", "old", false)]
-    public void It_ends_with_the_password_the_role_or_the_token(string name, string users, string secret, bool holds)
+    public void A_login_ends_when_its_password_role_or_token_changes(
+        string name,
+        string users,
+        string secret,
+        bool holds
+    )
     {
         var before = Load(Users, "old");
-        var login = WebLogin.Of(before, before.Web!.Users.Single(user => user.Name == name));
+        var login = WebLogin.From(before, before.Web!.Users.Single(user => user.Name == name));
 
-        Assert.True(login.HoldsIn(before));
-        Assert.Equal(holds, login.HoldsIn(Load(users, secret)));
+        Assert.True(login.IsValidIn(before));
+        Assert.Equal(holds, login.IsValidIn(Load(users, secret)));
     }
 
     [Fact]
     public void Sessions_without_a_login_end_when_a_login_is_required()
     {
-        Assert.True(WebLogin.Nobody.HoldsIn(Load("", "old")));
-        Assert.False(WebLogin.Nobody.HoldsIn(Load(Users, "old")));
-        Assert.False(WebLogin.Nobody.HoldsIn(Load("", "old") with { Web = null }));
+        Assert.True(WebLogin.Anonymous.IsValidIn(Load("", "old")));
+        Assert.False(WebLogin.Anonymous.IsValidIn(Load(Users, "old")));
+        Assert.False(WebLogin.Anonymous.IsValidIn(Load("", "old") with { Web = null }));
     }
 
     private DcpConfig Load(string users, string secret)

@@ -30,7 +30,7 @@ public sealed class ArrivalScheduleTests
             due = schedule.Next();
         } while (due < Start.AddSeconds(4));
 
-        Assert.Equal(0, schedule.NotTaken(due));
-        Assert.InRange(schedule.NotTaken(Start.AddSeconds(10)), 550, 650);
+        Assert.Equal(0, schedule.CountUnclaimed(due));
+        Assert.InRange(schedule.CountUnclaimed(Start.AddSeconds(10)), 550, 650);
     }
 }

@@ -12,7 +12,7 @@ public sealed class ComparisonTests
 
     private static readonly ComparisonOptions Options = new()
     {
-        Work = new RunOptions
+        BaseOptions = new RunOptions
         {
             Workload = "flights",
             Uri = "",
@@ -41,9 +41,9 @@ public sealed class ComparisonTests
     [InlineData("targets: expected a comma-separated list of NAME=URI", "=postgresql://h")]
     [InlineData("targets: invalid target name 'a b'", "a b=postgresql://h")]
     [InlineData("targets: 'a' is given twice", "a=postgresql://h,a=postgresql://h")]
-    public void Invalid_lists_of_targets_are_refused(string complaint, string given) =>
+    public void Invalid_lists_of_targets_are_rejected(string expectedError, string given) =>
         Assert.StartsWith(
-            complaint,
+            expectedError,
             Assert.Throws<BadInputException>(() => ComparisonTarget.Split("targets", [given])).Message,
             StringComparison.Ordinal
         );
@@ -69,14 +69,16 @@ public sealed class ComparisonTests
             ["abc", "bca", "cab", "abc"],
             Enumerable
                 .Range(1, 4)
-                .Select(r => string.Concat((options with { HasControl = false }).OrderOf(r).Select(t => t.Name)))
+                .Select(r => string.Concat((options with { HasControl = false }).GetTargetOrder(r).Select(t => t.Name)))
         );
         Assert.Equal(
             ["abcA", "bcAa", "cAab", "Aabc"],
             Enumerable
                 .Range(1, 4)
                 .Select(r =>
-                    string.Concat(options.OrderOf(r).Select(t => t.IsControl ? t.Name.ToUpperInvariant() : t.Name))
+                    string.Concat(
+                        options.GetTargetOrder(r).Select(t => t.IsControl ? t.Name.ToUpperInvariant() : t.Name)
+                    )
                 )
         );
     }
@@ -86,7 +88,10 @@ public sealed class ComparisonTests
     {
         int?[] seeds =
         [
-            .. Options.OrderOf(1).Concat(Options.OrderOf(2)).Select((t, i) => Options.RunOf(t, 1 + (i / 3)).Seed),
+            .. Options
+                .GetTargetOrder(1)
+                .Concat(Options.GetTargetOrder(2))
+                .Select((t, i) => Options.CreateRunOptions(t, 1 + (i / 3)).Seed),
         ];
 
         Assert.Equal([seeds[0], seeds[0], seeds[0], seeds[0] + 1, seeds[0] + 1, seeds[0] + 1], seeds);
@@ -96,24 +101,24 @@ public sealed class ComparisonTests
     [InlineData(new double[] { 3, 1, 2 }, 2, 1, 3)]
     [InlineData(new double[] { 4, 1, 2, 3 }, 2.5, 1, 4)]
     [InlineData(new double[] { 7 }, 7, 7, 7)]
-    public void A_figure_is_the_median_with_its_range(double[] values, double median, double low, double high) =>
-        Assert.Equal(new Measured(median, low, high), Measured.Of(values));
+    public void A_metric_is_the_median_with_its_range(double[] values, double median, double low, double high) =>
+        Assert.Equal(new MetricSummary(median, low, high), MetricSummary.From(values));
 
     [Fact]
     public void Less_latency_and_more_throughput_are_improvements()
     {
-        Measured hundred = new(100, 100, 100);
+        MetricSummary hundred = new(100, 100, 100);
 
-        Assert.Equal(40, new Measured(60, 1, 99).Against(hundred, isMoreBetter: false).ImprovementPercent);
-        Assert.Equal(-40, new Measured(60, 1, 99).Against(hundred, isMoreBetter: true).ImprovementPercent);
-        Assert.Null(hundred.Against(null, isMoreBetter: true).ImprovementPercent);
-        Assert.Null(hundred.Against(new Measured(0, 0, 0), isMoreBetter: true).ImprovementPercent);
+        Assert.Equal(40, new MetricSummary(60, 1, 99).CompareWith(hundred, isMoreBetter: false).ImprovementPercent);
+        Assert.Equal(-40, new MetricSummary(60, 1, 99).CompareWith(hundred, isMoreBetter: true).ImprovementPercent);
+        Assert.Null(hundred.CompareWith(null, isMoreBetter: true).ImprovementPercent);
+        Assert.Null(hundred.CompareWith(new MetricSummary(0, 0, 0), isMoreBetter: true).ImprovementPercent);
     }
 
     [Fact]
-    public void Only_whole_runs_count_and_the_others_are_named()
+    public void Only_whole_runs_count_and_the_others_are_reported()
     {
-        var result = Make(
+        var result = Create(
             Run("direct", 1, 100),
             Run("dcp", 1, 40),
             Run("dcp", 2, 20),
@@ -123,9 +128,9 @@ public sealed class ComparisonTests
         );
 
         Assert.Equal("2 of 6 runs excluded: direct, round 2: interrupted; dcp, round 3: gone", result.Partial);
-        Assert.Equal(new Measured(200, 100, 300), result.Targets[0].Operations[0].MeanMs);
-        Assert.Equal(new Measured(30, 20, 40, 85), result.Targets[1].Operations[0].MeanMs with { Change = null });
-        Assert.Equal(new Measured(10, 10, 10, 0), result.Targets[1].CyclesPerSecond! with { Change = null });
+        Assert.Equal(new MetricSummary(200, 100, 300), result.Targets[0].Operations[0].MeanMs);
+        Assert.Equal(new MetricSummary(30, 20, 40, 85), result.Targets[1].Operations[0].MeanMs with { Change = null });
+        Assert.Equal(new MetricSummary(10, 10, 10, 0), result.Targets[1].CyclesPerSecond! with { Change = null });
         Assert.Equal(
             [new(1, "flights.dcp.r1", null), new(2, "flights.dcp.r2", null), new(3, null, "gone")],
             result.Targets[1].Rounds
@@ -136,7 +141,7 @@ public sealed class ComparisonTests
     public void The_tables_have_every_target_with_its_improvement()
     {
         var text = ComparisonText.Format(
-            Make(
+            Create(
                 Run("direct", 1, 100),
                 Run("direct", 2, 104),
                 Run("direct", 3, 102),
@@ -162,9 +167,9 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void A_target_without_figures_is_shown_without_them()
+    public void A_target_without_stats_is_shown_without_them()
     {
-        var text = ComparisonText.Format(Make(new ComparedRun("direct", 1, null, "no"), Run("dcp", 1, 40)), 120);
+        var text = ComparisonText.Format(Create(new ComparedRun("direct", 1, null, "no"), Run("dcp", 1, 40)), 120);
 
         Assert.Contains("│ __cycle__   │        - │  40.0 │              │", text, StringComparison.Ordinal);
         Assert.StartsWith("partial: 1 of 2 runs excluded: direct, round 1: no", text, StringComparison.Ordinal);
@@ -174,7 +179,7 @@ public sealed class ComparisonTests
     public void Tables_of_many_targets_are_broken_to_fit_a_terminal()
     {
         var text = ComparisonText.Format(
-            ComparisonFigures.Make(
+            ComparisonSummarizer.Summarize(
                 Options with
                 {
                     Targets =
@@ -199,7 +204,7 @@ public sealed class ComparisonTests
     [Fact]
     public void The_first_target_again_is_no_round_of_it()
     {
-        var result = Make(
+        var result = Create(
             Run("direct", 1, 100),
             Run("direct", 1, 300) with
             {
@@ -214,9 +219,9 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void The_csv_has_a_line_for_each_figure()
+    public void The_csv_has_a_line_for_each_metric()
     {
-        var lines = ComparisonCsv.Format(Make(Run("direct", 1, 100), Run("dcp", 1, 40))).Split('\n');
+        var lines = ComparisonCsv.Format(Create(Run("direct", 1, 100), Run("dcp", 1, 40))).Split('\n');
 
         Assert.Equal("target,rounds,operation,figure,median,low,high,improvement_percent", lines[0]);
         Assert.Contains("direct,1,__cycle__,mean_ms,100.000,100.000,100.000,", lines);
@@ -224,7 +229,7 @@ public sealed class ComparisonTests
         Assert.All(lines.SkipLast(1), l => Assert.Equal(8, l.Split(',').Length));
     }
 
-    public static TheoryData<string, Func<RunsAndTargets, RunsAndTargets>> Wrong =>
+    public static TheoryData<string, Func<RunsAndTargets, RunsAndTargets>> InvalidOptions =>
         new()
         {
             { "targets: expected 2 to 20", c => c with { Targets = "a=postgresql://h" } },
@@ -235,18 +240,18 @@ public sealed class ComparisonTests
         };
 
     [Theory]
-    [MemberData(nameof(Wrong))]
-    public async Task Invalid_options_are_refused_before_the_first_run(
-        string complaint,
+    [MemberData(nameof(InvalidOptions))]
+    public async Task Invalid_options_are_rejected_before_the_first_run(
+        string expectedError,
         Func<RunsAndTargets, RunsAndTargets> change
     )
     {
         var c = change(new RunsAndTargets());
-        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
+        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadComparison(TimeProvider.System).RunAsync(
                 Options with
                 {
-                    Work = Options.Work with { Iterations = c.Iterations },
+                    BaseOptions = Options.BaseOptions with { Iterations = c.Iterations },
                     Targets = ComparisonTarget.Combine(ComparisonTarget.Split("targets", [c.Targets]), []),
                     Rounds = c.Rounds,
                     Name = c.Name,
@@ -256,11 +261,11 @@ public sealed class ComparisonTests
             )
         );
 
-        Assert.StartsWith(complaint, refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(expectedError, rejected.Message, StringComparison.Ordinal);
     }
 
-    private static ComparisonResult Make(params ComparedRun[] runs) =>
-        ComparisonFigures.Make(Options, runs, isInterrupted: false, Start, Start);
+    private static ComparisonResult Create(params ComparedRun[] runs) =>
+        ComparisonSummarizer.Summarize(Options, runs, isInterrupted: false, Start, Start);
 
     private static ComparedRun Run(string target, int round, double ms, string? failure = null) =>
         new(

@@ -9,7 +9,7 @@ public sealed class ConnectionsTests
     [InlineData("PostgreSQL 15.18 (Debian 15.18-0+deb12u1) on x86_64-pc-linux-gnu", "PostgreSQL 15.18")]
     [InlineData("PostgreSQL 18beta1 on x86_64", "PostgreSQL 18beta1")]
     [InlineData("", "")]
-    public void PostgreSql_says_its_number(string version, string shown) =>
+    public void PostgreSQL_is_shown_with_its_version_number(string version, string shown) =>
         Assert.Equal(new ServerIdentity(Dialect.PostgreSql, shown), ServerIdentity.Parse(version));
 
     [Theory]

@@ -17,9 +17,9 @@ public sealed class LatencyHistogramTests
             .Sample(
                 (one, other) =>
                 {
-                    var merged = Of(one);
-                    merged.Add(Of(other));
-                    var union = Of([.. one, .. other]);
+                    var merged = CreateHistogram(one);
+                    merged.Add(CreateHistogram(other));
+                    var union = CreateHistogram([.. one, .. other]);
 
                     Assert.Equal(union.Count, merged.Count);
                     Assert.Equal(union.MeanMs, merged.MeanMs, 9);
@@ -36,7 +36,7 @@ public sealed class LatencyHistogramTests
             .Sample(
                 values =>
                 {
-                    var original = Of(values);
+                    var original = CreateHistogram(values);
                     var decoded = LatencyHistogram.FromBase64(original.ToBase64());
 
                     Assert.Equal(original.Count, decoded.Count);
@@ -53,7 +53,7 @@ public sealed class LatencyHistogramTests
             .Sample(
                 values =>
                 {
-                    var original = Of(values);
+                    var original = CreateHistogram(values);
                     var buffer = ByteBuffer.Allocate(Convert.FromBase64String(original.ToBase64()));
                     var decoded = HistogramEncoding.DecodeFromCompressedByteBuffer(buffer, 0);
 
@@ -68,9 +68,9 @@ public sealed class LatencyHistogramTests
             );
 
     [Fact]
-    public void Every_cut_of_an_encoding_is_refused()
+    public void Every_cut_of_an_encoding_is_rejected()
     {
-        var bytes = Convert.FromBase64String(Of([1, 20, 300, 4000]).ToBase64());
+        var bytes = Convert.FromBase64String(CreateHistogram([1, 20, 300, 4000]).ToBase64());
 
         for (var length = 0; length < bytes.Length; length++)
             Assert.Throws<InvalidDataException>(() =>
@@ -82,7 +82,7 @@ public sealed class LatencyHistogramTests
     public void Percentiles_are_within_a_thousandth_of_the_exact_ones()
     {
         double[] sorted = [.. Enumerable.Range(1, 1000).Select(i => i * 1.7)];
-        var histogram = Of(sorted);
+        var histogram = CreateHistogram(sorted);
 
         Assert.InRange(histogram.PercentileMs(50), sorted[499], sorted[499] * 1.001);
         Assert.InRange(histogram.PercentileMs(99), sorted[989], sorted[989] * 1.001);
@@ -110,10 +110,10 @@ public sealed class LatencyHistogramTests
     [InlineData("")]
     [InlineData("AAAA")]
     [InlineData("no base64!")]
-    public void Invalid_histograms_are_refused(string text) =>
+    public void Invalid_histograms_are_rejected(string text) =>
         Assert.Throws<InvalidDataException>(() => LatencyHistogram.FromBase64(text));
 
-    private static LatencyHistogram Of(IEnumerable<double> milliseconds)
+    private static LatencyHistogram CreateHistogram(IEnumerable<double> milliseconds)
     {
         LatencyHistogram histogram = new();
         foreach (var value in milliseconds)

@@ -36,12 +36,12 @@ public sealed class LoadScheduleTests : IDisposable
     [InlineData("1, -, 0, 0", ":1: invalid phase '1, -, 0, 0'")]
     [InlineData("# nothing", ": expected 1 to 1000 phases")]
     [InlineData("0, -, 0, 1", ": expected 1 to 1000 phases, at least one with connections")]
-    public void Invalid_schedules_are_refused_with_their_line(string text, string complaint)
+    public void Invalid_schedules_are_rejected_with_their_line(string text, string expectedError)
     {
         File.WriteAllText(_file, text);
 
         Assert.StartsWith(
-            _file + complaint,
+            _file + expectedError,
             Assert.Throws<BadInputException>(() => LoadSchedule.Read(_file)).Message,
             StringComparison.Ordinal
         );
@@ -59,18 +59,18 @@ public sealed class LoadScheduleTests : IDisposable
             Phase(1, ramp: 0),
         ];
 
-        Assert.Equal([(0, 10), (10, 20), (20, 30), (40, 50)], TimesOf(0));
-        Assert.Equal([(2, 10), (10, 20), (20, 30)], TimesOf(1));
-        Assert.Equal([(4, 10), (10, 20), (20, 24)], TimesOf(2));
-        Assert.Equal([(6, 10), (10, 20), (20, 22)], TimesOf(3));
-        Assert.Empty(TimesOf(4));
+        Assert.Equal([(0, 10), (10, 20), (20, 30), (40, 50)], GetTimes(0));
+        Assert.Equal([(2, 10), (10, 20), (20, 30)], GetTimes(1));
+        Assert.Equal([(4, 10), (10, 20), (20, 24)], GetTimes(2));
+        Assert.Equal([(6, 10), (10, 20), (20, 22)], GetTimes(3));
+        Assert.Empty(GetTimes(4));
 
         static LoadPhase Phase(int connections, int ramp) =>
             new(connections, null, TimeSpan.FromSeconds(ramp), TimeSpan.FromSeconds(10));
 
-        IEnumerable<(int From, int To)> TimesOf(int number) =>
+        IEnumerable<(int From, int To)> GetTimes(int number) =>
             LoadSchedule
-                .TimesOf(phases, number)
+                .GetActiveIntervals(phases, number)
                 .Select(time => ((int)time.From.TotalSeconds, (int)time.To.TotalSeconds));
     }
 }

@@ -14,12 +14,12 @@ public sealed class MetricsEndpointTests
     [Fact]
     public async Task Metrics_are_served_until_the_end()
     {
-        var port = Ports.Free().ToString(CultureInfo.InvariantCulture);
+        var port = Ports.Reserve().ToString(CultureInfo.InvariantCulture);
         using HttpClient client = new();
         var endpoint = MetricsEndpoint.Listen(port);
         await using (endpoint)
         {
-            endpoint.Show(() => new RunSnapshot("flights", "direct", 8, 7, [], new LatencyHistogram(), [], [], 0, 0));
+            endpoint.SetRun(() => new RunSnapshot("flights", "direct", 8, 7, [], new LatencyHistogram(), [], [], 0, 0));
             var text = await client.GetStringAsync(
                 $"http://127.0.0.1:{port}/metrics",
                 TestContext.Current.CancellationToken
@@ -48,14 +48,14 @@ public sealed class MetricsEndpointTests
     {
         for (var start = 0; start < 100; start++)
         {
-            var port = Ports.Free();
+            var port = Ports.Reserve();
             Task<string>[] early =
             [
                 .. Enumerable.Range(0, 2).Select(_ => Task.Run(() => AskUntilItListensAsync(port))),
             ];
             await using var endpoint = MetricsEndpoint.Listen(port.ToString(CultureInfo.InvariantCulture));
-            foreach (var asked in early)
-                Assert.StartsWith("HTTP/1.1 200 OK\r\n", await asked, StringComparison.Ordinal);
+            foreach (var pendingRequest in early)
+                Assert.StartsWith("HTTP/1.1 200 OK\r\n", await pendingRequest, StringComparison.Ordinal);
         }
     }
 
@@ -66,13 +66,13 @@ public sealed class MetricsEndpointTests
     [InlineData("GET /metricsx HTTP/1.1\r\n\r\n", "HTTP/1.1 404 ")]
     [InlineData("nonsense\r\n\r\n", "HTTP/1.1 400 ")]
     [InlineData("GET /metrics HTTP/1.1\r\n", "")]
-    public async Task Any_request_has_its_answer_and_the_connection_ends(string request, string answer)
+    public async Task Any_request_has_its_response_and_the_connection_ends(string request, string response)
     {
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         await using var endpoint = MetricsEndpoint.Listen($"*:{port}");
-        var said = await AskAsync(port, request);
-        Assert.StartsWith(answer, said, StringComparison.Ordinal);
-        Assert.Equal(answer.Length == 0, said.Length == 0);
+        var output = await QueryAsync(port, request);
+        Assert.StartsWith(response, output, StringComparison.Ordinal);
+        Assert.Equal(response.Length == 0, output.Length == 0);
     }
 
     [Theory]
@@ -81,19 +81,19 @@ public sealed class MetricsEndpointTests
     [InlineData("port")]
     [InlineData(":80")]
     [InlineData("a/b:80")]
-    public void Other_places_are_refused(string place) =>
-        Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(place));
+    public void Invalid_listen_addresses_are_rejected(string address) =>
+        Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(address));
 
     [Fact]
-    public void A_port_that_is_taken_is_refused()
+    public void A_port_that_is_taken_is_rejected()
     {
         using TcpListener taken = new(IPAddress.Loopback, 0);
         taken.Start();
 
-        var place = ((IPEndPoint)taken.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
+        var address = ((IPEndPoint)taken.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture);
         Assert.Contains(
             "cannot listen on",
-            Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(place)).Message,
+            Assert.Throws<BadInputException>(() => MetricsEndpoint.Listen(address)).Message,
             StringComparison.Ordinal
         );
     }
@@ -104,7 +104,7 @@ public sealed class MetricsEndpointTests
         {
             try
             {
-                return await AskAsync(port, "GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
+                return await QueryAsync(port, "GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
             {
@@ -113,8 +113,8 @@ public sealed class MetricsEndpointTests
         }
     }
 
-    /// <summary>Says that, and no more, and hears the answer to its end.</summary>
-    private static async Task<string> AskAsync(int port, string request)
+    /// <summary>Sends the request, and reads the response to its end.</summary>
+    private static async Task<string> QueryAsync(int port, string request)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);

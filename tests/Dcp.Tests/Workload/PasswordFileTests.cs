@@ -87,7 +87,7 @@ public sealed class PasswordFileTests : IDisposable
     }
 
     [Fact]
-    public void No_file_is_no_problem_and_a_directory_is_one()
+    public void No_file_is_not_a_problem_and_a_directory_is_one()
     {
         Assert.Null(Find(Path.Combine(_directory, "none")));
         Assert.Empty(_warnings);

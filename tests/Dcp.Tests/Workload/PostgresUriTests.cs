@@ -107,7 +107,7 @@ public sealed class PostgresUriTests
         var parsed = PostgresUri.Parse(uri);
 
         Assert.Equal(hosts, string.Join(',', parsed.Hosts.Select(host => $"{host.Host}:{host.Port}")));
-        Assert.Equal(shared, parsed.IsSpread);
+        Assert.Equal(shared, parsed.IsLoadBalanced);
         Assert.Equal(parsed.Hosts[0], (parsed.Settings.Host!, parsed.Settings.Port));
     }
 
@@ -141,11 +141,11 @@ public sealed class PostgresUriTests
     )]
     [InlineData("postgresql://u:secret%zz@h/d", "'%' in the URI must be followed by two hexadecimal digits")]
     [InlineData("postgresql://u:secret@[::1/d", "missing ']'")]
-    public void Errors_do_not_show_the_password(string uri, string complaint)
+    public void Errors_do_not_show_the_password(string uri, string expectedError)
     {
-        var refused = Assert.Throws<BadInputException>(() => PostgresUri.Parse(uri));
+        var rejected = Assert.Throws<BadInputException>(() => PostgresUri.Parse(uri));
 
-        Assert.Contains(complaint, refused.Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
+        Assert.Contains(expectedError, rejected.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", rejected.Message, StringComparison.Ordinal);
     }
 }

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Workload;
 
 public sealed class RunExpositionTests
 {
-    private readonly string[] _lines = RunExposition.Format(Snapshot()).Split('\n');
+    private readonly string[] _lines = RunExposition.Format(CreateSnapshot()).Split('\n');
 
     [Theory]
     [InlineData("# TYPE dcp_workload_operation_duration_seconds histogram")]
@@ -50,7 +50,7 @@ public sealed class RunExpositionTests
         }
     }
 
-    private static RunSnapshot Snapshot()
+    private static RunSnapshot CreateSnapshot()
     {
         LatencyHistogram histogram = new();
         foreach (var ms in (double[])[0.4, 20, 40, 700_000])

@@ -21,7 +21,7 @@ public sealed class RunPlanTests
         int processes
     )
     {
-        var plan = RunPlan.Check(
+        var plan = RunPlan.Create(
             Options with
             {
                 Connections = concurrency,
@@ -39,7 +39,7 @@ public sealed class RunPlanTests
     [InlineData(false, "false", false)]
     public void Transaction_pooling_means_no_prepared_statements(bool prepare, string pooling, bool expected)
     {
-        var plan = RunPlan.Check(
+        var plan = RunPlan.Create(
             Options with
             {
                 Prepare = prepare,
@@ -55,21 +55,21 @@ public sealed class RunPlanTests
     public void A_run_without_a_name_is_called_by_workload_and_start() =>
         Assert.Equal(
             "flights.20260102_030405",
-            RunPlan.Check(Options).RunName(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero))
+            RunPlan.Create(Options).GetRunName(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero))
         );
 
     [Theory]
     [InlineData("flights", "flights")]
     [InlineData(".my scripts+é", "my-scripts--")]
-    public void Its_name_can_always_be_a_files(string workload, string expected)
+    public void A_run_s_name_is_always_a_valid_file_name(string workload, string expected)
     {
-        var name = RunResultFile.ValidName(workload);
+        var name = RunResultFile.ToValidName(workload);
 
         Assert.Equal(expected, name);
         Assert.True(RunResultFile.IsValidName(name));
     }
 
-    public static TheoryData<string, Func<RunOptionsChange, RunOptionsChange>> Wrong =>
+    public static TheoryData<string, Func<RunOptionsChange, RunOptionsChange>> InvalidOptions =>
         new()
         {
             { "workers: must be between 1 and 256", c => c with { Workers = 0 } },
@@ -92,12 +92,12 @@ public sealed class RunPlanTests
         };
 
     [Theory]
-    [MemberData(nameof(Wrong))]
-    public void Invalid_options_are_refused(string complaint, Func<RunOptionsChange, RunOptionsChange> change)
+    [MemberData(nameof(InvalidOptions))]
+    public void Invalid_options_are_rejected(string expectedError, Func<RunOptionsChange, RunOptionsChange> change)
     {
         var c = change(new RunOptionsChange());
-        var refused = Assert.Throws<BadInputException>(() =>
-            RunPlan.Check(
+        var rejected = Assert.Throws<BadInputException>(() =>
+            RunPlan.Create(
                 Options with
                 {
                     Workload = c.Workload,
@@ -107,7 +107,7 @@ public sealed class RunPlanTests
                     Duration = c.Duration is double d ? TimeSpan.FromSeconds(d) : null,
                     Ramp = TimeSpan.FromSeconds(c.Ramp),
                     WarmUp = TimeSpan.FromSeconds(c.WarmUp),
-                    OpenLimit = TimeSpan.FromSeconds(c.OpenLimit),
+                    OpenTimeout = TimeSpan.FromSeconds(c.OpenLimit),
                     Rate = c.Rate,
                     Steps = c.Steps ?? [],
                     RunName = c.Name,
@@ -116,7 +116,7 @@ public sealed class RunPlanTests
             )
         );
 
-        Assert.StartsWith(complaint, refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(expectedError, rejected.Message, StringComparison.Ordinal);
     }
 
     public sealed record RunOptionsChange(

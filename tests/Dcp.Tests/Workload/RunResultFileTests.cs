@@ -13,7 +13,7 @@ public sealed class RunResultFileTests : IDisposable
     public void A_written_result_can_be_read_back()
     {
         var written = Sample();
-        var path = RunResultFile.PathFor(_directory, written.RunName);
+        var path = RunResultFile.GetPath(_directory, written.RunName);
         RunResultFile.Write(path, written);
         var read = RunResultFile.Read(path);
 
@@ -47,14 +47,14 @@ public sealed class RunResultFileTests : IDisposable
     [InlineData("{\"schema\":2}", "unsupported result file version 2 (expected 1)")]
     [InlineData("{\"schema\":\"1\"}", "unsupported result file version \"1\"")]
     [InlineData("{\"schema\":1}", "runName")]
-    public void A_file_that_is_something_else_is_refused_by_name(string text, string reason)
+    public void A_file_that_is_something_else_is_rejected_by_name(string text, string reason)
     {
         var path = Path.Combine(_directory, "bad.run.json");
         File.WriteAllText(path, text);
-        var refused = Assert.Throws<InvalidDataException>(() => RunResultFile.Read(path));
+        var rejected = Assert.Throws<InvalidDataException>(() => RunResultFile.Read(path));
 
-        Assert.StartsWith(path, refused.Message, StringComparison.Ordinal);
-        Assert.Contains(reason, refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(path, rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(reason, rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class RunResultFileTests : IDisposable
     }
 
     [Fact]
-    public void A_truncated_file_is_refused()
+    public void A_truncated_file_is_rejected()
     {
         var path = Path.Combine(_directory, "cut.run.json");
         RunResultFile.Write(path, Sample());
@@ -103,8 +103,8 @@ public sealed class RunResultFileTests : IDisposable
     [InlineData("../x")]
     [InlineData(".hidden")]
     [InlineData("a b")]
-    public void A_name_that_is_no_file_name_is_refused(string name) =>
-        Assert.Throws<ArgumentException>(() => RunResultFile.PathFor(_directory, name));
+    public void A_name_that_is_no_file_name_is_rejected(string name) =>
+        Assert.Throws<ArgumentException>(() => RunResultFile.GetPath(_directory, name));
 
     private static RunResult Sample()
     {

@@ -1,4 +1,4 @@
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 
@@ -29,7 +29,7 @@ public sealed class RunSummaryTests
         );
 
     [Fact]
-    public void The_further_measures_say_what_the_summary_leaves_out()
+    public void The_further_measures_report_what_the_summary_leaves_out()
     {
         const string Expected = """
             Measure                        Value
@@ -71,7 +71,7 @@ public sealed class RunSummaryTests
             Partial = "interrupted",
         };
 
-        Assert.Equal(Expected, RunMeasures.Format(run));
+        Assert.Equal(Expected, RunExtraMetrics.Format(run));
         Assert.Equal(ExpectedErrors, RunErrors.Format(run));
         Assert.StartsWith(ExpectedErrors, RunText.Format(run), StringComparison.Ordinal);
     }
@@ -135,11 +135,11 @@ public sealed class RunSummaryTests
             EndTime = Start.AddSeconds(1001),
             Operations =
             [
-                Operation("__cycle__", 27418.33, 25233.66, 48900.82, 57079.37, 73237.60, 135899.16),
-                Operation("schedule", 1375.15, 0.03, 1739.33, 12267.97, 24721.06, 63367.84),
-                Operation("status", 12525.96, 11044.13, 24193.88, 28637.84, 42020.49, 85503.72),
-                Operation("inventory", 10100.36, 9058.83, 22061.79, 25814.86, 36782.19, 52089.72),
-                Operation("price", 3302.30, 0.02, 13612.77, 19371.13, 28394.78, 49571.70),
+                CreateOperation("__cycle__", 27418.33, 25233.66, 48900.82, 57079.37, 73237.60, 135899.16),
+                CreateOperation("schedule", 1375.15, 0.03, 1739.33, 12267.97, 24721.06, 63367.84),
+                CreateOperation("status", 12525.96, 11044.13, 24193.88, 28637.84, 42020.49, 85503.72),
+                CreateOperation("inventory", 10100.36, 9058.83, 22061.79, 25814.86, 36782.19, 52089.72),
+                CreateOperation("price", 3302.30, 0.02, 13612.77, 19371.13, 28394.78, 49571.70),
             ],
             Connect = new OperationResult("__connect__", 256, 260, 12.5, 11, 18, 20, 30, 1040.25, ""),
             Errors = [],
@@ -148,7 +148,7 @@ public sealed class RunSummaryTests
             Timeline = [],
         };
 
-    private static OperationResult Operation(
+    private static OperationResult CreateOperation(
         string id,
         double mean,
         double p50,

@@ -10,11 +10,11 @@ public sealed class TimelineBuilderTests
     [Fact]
     public void A_second_is_complete_when_every_worker_has_reported_it()
     {
-        _timeline.Add(0, "a", Of(10, 20));
+        _timeline.Add(0, "a", CreateHistogram(10, 20));
         _timeline.Complete(0, 0);
         Assert.Empty(_timeline.Points);
 
-        _timeline.Add(0, "a", Of(1000));
+        _timeline.Add(0, "a", CreateHistogram(1000));
         _timeline.Complete(1, 0);
         Assert.Collection(
             _timeline.Points,
@@ -40,15 +40,15 @@ public sealed class TimelineBuilderTests
     public void Workers_that_have_ended_are_not_waited_for()
     {
         _timeline.Complete(0, int.MaxValue);
-        _timeline.Add(0, "b", Of(1));
+        _timeline.Add(0, "b", CreateHistogram(1));
         _timeline.Complete(1, 0);
-        _timeline.Add(1, "b", Of(1));
+        _timeline.Add(1, "b", CreateHistogram(1));
         _timeline.Complete(1, int.MaxValue);
 
         Assert.Equal([(0, 0L), (0, 1L), (1, 0L), (1, 1L)], _timeline.Points.Select(p => (p.Second, p.Count)));
     }
 
-    private static LatencyHistogram Of(params double[] milliseconds)
+    private static LatencyHistogram CreateHistogram(params double[] milliseconds)
     {
         LatencyHistogram histogram = new();
         foreach (var value in milliseconds)

@@ -13,24 +13,24 @@ public sealed class TransactionRunnerTests
 {
     private static readonly RetryPolicy Policy = new()
     {
-        Limit = 3,
-        First = TimeSpan.FromMilliseconds(100),
-        Longest = TimeSpan.FromMilliseconds(300),
+        MaxRetries = 3,
+        InitialDelay = TimeSpan.FromMilliseconds(100),
+        MaxDelay = TimeSpan.FromMilliseconds(300),
     };
 
-    private readonly ImpatientTime _time = new();
+    private readonly AutoAdvancingTime _time = new();
     private readonly WorkerStatistics _statistics = new(["pay"]);
     private int _attempts;
 
     [Theory]
     [InlineData("40001")]
     [InlineData("40P01")]
-    public async Task A_transaction_that_must_be_repeated_is_until_it_succeeds(string sqlState)
+    public async Task A_retryable_transaction_is_retried_until_it_succeeds(string sqlState)
     {
         var outcome = await RunAsync(sqlState, failures: 2);
-        var report = _statistics.Take(0);
+        var report = _statistics.Drain(0);
 
-        Assert.Equal(TransactionOutcome.Done, outcome);
+        Assert.Equal(TransactionOutcome.Succeeded, outcome);
         Assert.Equal(3, _attempts);
         Assert.Equal(2, report.Retries);
         Assert.Empty(report.Errors);
@@ -38,10 +38,10 @@ public sealed class TransactionRunnerTests
     }
 
     [Fact]
-    public async Task Its_latency_is_from_the_first_attempt_to_the_last()
+    public async Task A_transaction_s_latency_spans_all_attempts()
     {
         await RunAsync("40001", failures: 2);
-        var latency = LatencyHistogram.FromBase64(_statistics.Take(0).Latencies["pay"]).MaxMs;
+        var latency = LatencyHistogram.FromBase64(_statistics.Drain(0).Latencies["pay"]).MaxMs;
 
         var waited = _time.Waits.Sum(w => w.TotalMilliseconds);
         Assert.InRange(latency, waited * 0.999, waited * 1.001);
@@ -64,9 +64,9 @@ public sealed class TransactionRunnerTests
     public async Task After_the_last_repetition_the_error_counts()
     {
         var outcome = await RunAsync("40001", failures: 100);
-        var report = _statistics.Take(0);
+        var report = _statistics.Drain(0);
 
-        Assert.NotEqual(TransactionOutcome.Done, outcome);
+        Assert.NotEqual(TransactionOutcome.Succeeded, outcome);
         Assert.Equal(4, _attempts);
         Assert.Equal(3, report.Retries);
         Assert.Equal([new ErrorCount("pay", "40001", 1, "no")], report.Errors);
@@ -91,7 +91,7 @@ public sealed class TransactionRunnerTests
     public async Task No_other_error_is_repeated(string sqlState)
     {
         await RunAsync(sqlState, failures: 1);
-        var report = _statistics.Take(0);
+        var report = _statistics.Drain(0);
 
         Assert.Equal(1, _attempts);
         Assert.Equal(0, report.Retries);
@@ -103,7 +103,7 @@ public sealed class TransactionRunnerTests
     {
         var outcome = await RunAsync(_ => throw new PostgresException("conflict", "FATAL", "FATAL", "40001"));
 
-        Assert.Equal(TransactionOutcome.Lost, outcome);
+        Assert.Equal(TransactionOutcome.ConnectionLost, outcome);
         Assert.Equal(1, _attempts);
     }
 
@@ -112,8 +112,8 @@ public sealed class TransactionRunnerTests
     {
         var outcome = await RunAsync(_ => throw new NpgsqlException("oh", new IOException("reset by peer")));
 
-        Assert.Equal(TransactionOutcome.Lost, outcome);
-        Assert.Equal([new ErrorCount("pay", "-----", 1, "reset by peer")], _statistics.Take(0).Errors);
+        Assert.Equal(TransactionOutcome.ConnectionLost, outcome);
+        Assert.Equal([new ErrorCount("pay", "-----", 1, "reset by peer")], _statistics.Drain(0).Errors);
     }
 
     [Theory]
@@ -123,21 +123,21 @@ public sealed class TransactionRunnerTests
     [InlineData("26000", "--no-prepare")]
     public async Task An_error_that_all_clients_will_meet_ends_the_run(string sqlState, string hint)
     {
-        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() => RunAsync(sqlState, failures: 1));
+        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() => RunAsync(sqlState, failures: 1));
 
         Assert.StartsWith("pay: no ", failed.Message, StringComparison.Ordinal);
         Assert.Contains(hint, failed.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_step_that_is_left_out_is_counted_apart_and_has_no_latency()
+    public async Task A_step_that_is_skipped_is_counted_apart_and_has_no_latency()
     {
-        Assert.Equal(TransactionOutcome.Done, await RunAsync((Func<int, Task>?)null));
-        var report = _statistics.Take(0);
+        Assert.Equal(TransactionOutcome.Succeeded, await RunAsync((Func<int, Task>?)null));
+        var report = _statistics.Drain(0);
 
         Assert.Empty(report.Latencies);
         Assert.Equal(1, report.Skipped["pay"]);
-        Assert.Empty(_statistics.Take(1).Skipped);
+        Assert.Empty(_statistics.Drain(1).Skipped);
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class TransactionRunnerTests
     {
         await RunAsync(_ => Task.CompletedTask, lag: TimeSpan.FromSeconds(3));
 
-        Assert.InRange(LatencyHistogram.FromBase64(_statistics.Take(0).Latencies["pay"]).MaxMs, 3000, 3010);
+        Assert.InRange(LatencyHistogram.FromBase64(_statistics.Drain(0).Latencies["pay"]).MaxMs, 3000, 3010);
     }
 
     [Fact]
@@ -163,11 +163,11 @@ public sealed class TransactionRunnerTests
     public async Task Nothing_is_counted_in_the_warm_up()
     {
         Assert.Equal(
-            TransactionOutcome.Done,
+            TransactionOutcome.Succeeded,
             await RunAsync(a => a == 1 ? throw Error("40001") : Task.CompletedTask, isMeasured: false)
         );
         await RunAsync(_ => throw Error("23505"), isMeasured: false);
-        var report = _statistics.Take(0);
+        var report = _statistics.Drain(0);
 
         Assert.Empty(report.Latencies);
         Assert.Empty(report.Errors);

@@ -14,23 +14,23 @@ public sealed class WorkloadArgumentsTests
     [Fact]
     public void Missing_arguments_have_their_defaults()
     {
-        var arguments = WorkloadArguments.Check(Known, new Dictionary<string, string>());
+        var arguments = WorkloadArguments.Validate(Known, new Dictionary<string, string>());
 
-        Assert.Equal(100, arguments.Int("delay"));
-        Assert.False(arguments.Has("txn_pooling"));
-        Assert.False(arguments.Has("something_else"));
+        Assert.Equal(100, arguments.GetInt("delay"));
+        Assert.False(arguments.IsSet("txn_pooling"));
+        Assert.False(arguments.IsSet("something_else"));
     }
 
     [Fact]
     public void Given_arguments_are_used_and_shown_in_the_workloads_order()
     {
-        var arguments = WorkloadArguments.Check(
+        var arguments = WorkloadArguments.Validate(
             Known,
             WorkloadArguments.ReadJson("""{"txn_pooling": true, "delay": "0"}""")
         );
 
         Assert.Equal([new("delay", "0"), new("txn_pooling", "true")], arguments.ToDictionary());
-        Assert.True(arguments.Has("txn_pooling"));
+        Assert.True(arguments.IsSet("txn_pooling"));
     }
 
     [Theory]
@@ -47,13 +47,13 @@ public sealed class WorkloadArgumentsTests
     [InlineData("""{"delay": null}""", "argument delay: null is not a number, string or boolean")]
     [InlineData("""{"delay": 1, "delay": 2}""", "argument delay is given twice")]
     [InlineData("[]", "arguments must be a JSON object, such as {\"delay\": 100}")]
-    public void Invalid_values_are_refused_with_the_allowed_ones(string json, string complaint)
+    public void Invalid_values_are_rejected_with_the_allowed_ones(string json, string expectedError)
     {
-        var refused = Assert.Throws<BadInputException>(() =>
-            WorkloadArguments.Check(Known, WorkloadArguments.ReadJson(json))
+        var rejected = Assert.Throws<BadInputException>(() =>
+            WorkloadArguments.Validate(Known, WorkloadArguments.ReadJson(json))
         );
 
-        Assert.Equal(complaint, refused.Message);
+        Assert.Equal(expectedError, rejected.Message);
     }
 
     [Fact]
@@ -64,14 +64,14 @@ public sealed class WorkloadArgumentsTests
             WorkloadArgument.Text("aid", null, "which account"),
             WorkloadArgument.Text("name", "none", "a name"),
         ];
-        var refused = Assert.Throws<BadInputException>(() =>
-            WorkloadArguments.Check(known, new Dictionary<string, string>())
+        var rejected = Assert.Throws<BadInputException>(() =>
+            WorkloadArguments.Validate(known, new Dictionary<string, string>())
         );
 
-        Assert.Equal("argument aid is required: which account", refused.Message);
+        Assert.Equal("argument aid is required: which account", rejected.Message);
         Assert.Equal(
             "none",
-            WorkloadArguments.Check(known, new Dictionary<string, string> { ["aid"] = "1e3" }).Text("name")
+            WorkloadArguments.Validate(known, new Dictionary<string, string> { ["aid"] = "1e3" }).GetText("name")
         );
     }
 
@@ -79,19 +79,19 @@ public sealed class WorkloadArgumentsTests
     [InlineData("")]
     [InlineData("{")]
     [InlineData("delay=1")]
-    public void Text_that_is_not_JSON_is_refused(string text)
+    public void Text_that_is_not_JSON_is_rejected(string text)
     {
-        var refused = Assert.Throws<BadInputException>(() => WorkloadArguments.ReadJson(text));
+        var rejected = Assert.Throws<BadInputException>(() => WorkloadArguments.ReadJson(text));
 
-        Assert.StartsWith("arguments are not valid JSON: ", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("arguments are not valid JSON: ", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_workload_that_is_not_there_is_refused_with_those_that_are()
+    public void An_unknown_workload_is_rejected_with_the_list_of_known_ones()
     {
-        var refused = Assert.Throws<BadInputException>(() => WorkloadRegistry.Find("fligths"));
+        var rejected = Assert.Throws<BadInputException>(() => WorkloadRegistry.Find("fligths"));
 
-        Assert.StartsWith("unknown workload 'fligths'; available: flights", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("unknown workload 'fligths'; available: flights", rejected.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class WorkloadArgumentsTests
         {
             WorkloadArgument[] arguments = [.. workload.Arguments, .. workload.InitArguments];
 
-            Assert.All(arguments, a => Assert.Equal(a.Default, a.Read(a.Default!)));
+            Assert.All(arguments, a => Assert.Equal(a.Default, a.Parse(a.Default!)));
             Assert.Equal(arguments.Length, arguments.Select(a => a.Name).Distinct().Count());
             Assert.Equal(workload.Operations.Count, workload.Operations.Distinct().Count());
         }

@@ -6,7 +6,7 @@ internal sealed record BalancerOptions
     internal const string Haproxy = "haproxy";
     internal const string Dcp = "dcp";
 
-    /// <summary>HAProxy in front of two PgBouncers.</summary>
+    /// <summary>HAProxy in front of two PgBouncerSettings.</summary>
     internal const string Stack = "haproxy + 2 pgbouncer";
 
     public IReadOnlyList<int> Clients { get; init; } = [];

@@ -9,9 +9,9 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
     private const int ConnectingClients = 16;
     private const int OutageClients = 8;
 
-    private static readonly TimeSpan OutagePause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan BeforeDeath = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan AfterDeath = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan OutageConnectInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan TimeBeforeKill = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TimeAfterKill = TimeSpan.FromSeconds(15);
 
     private readonly List<BenchTarget> _targets = [];
 
@@ -20,20 +20,23 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
     {
         var balancers = await Balancers.FindAsync(options.HaproxyThreads, run.Cancellation);
         (IReadOnlyList<BenchSeries> passthrough, IReadOnlyList<BenchSeries> front) = ([], []);
-        var connections = Has(BalancerOptions.Connections) ? await ConnectAsync(balancers) : [];
-        IReadOnlyList<OutageSample> outages = Has(BalancerOptions.Outage)
-            ? [await DieAsync(balancers.Haproxy), await DieAsync(Balancers.Dcp)]
+        var connections = IncludesPart(BalancerOptions.Connections) ? await MeasureConnectsAsync(balancers) : [];
+        IReadOnlyList<OutageSample> outages = IncludesPart(BalancerOptions.Outage)
+            ? [await MeasureOutageAsync(balancers.Haproxy), await MeasureOutageAsync(Balancers.Dcp)]
             : [];
-        if (Has(BalancerOptions.Passthrough) || Has(BalancerOptions.Front))
+        if (IncludesPart(BalancerOptions.Passthrough) || IncludesPart(BalancerOptions.Front))
         {
             run.Report("starting PostgreSQL");
-            await using var peers = await BenchPeers.StartAsync(PoolerOptions(options.Pool), run.Cancellation);
-            Pgbench pgbench = new(peers.Postgres, PoolerOptions(options.Pool), run.Cancellation);
+            await using var peers = await BenchEnvironment.StartAsync(
+                CreatePoolerOptions(options.Pool),
+                run.Cancellation
+            );
+            Pgbench pgbench = new(peers.Postgres, CreatePoolerOptions(options.Pool), run.Cancellation);
             await pgbench.InitializeAsync();
-            if (Has(BalancerOptions.Passthrough))
-                passthrough = await PassAsync(balancers, peers, pgbench);
-            if (Has(BalancerOptions.Front))
-                front = await FrontAsync(balancers, peers, pgbench);
+            if (IncludesPart(BalancerOptions.Passthrough))
+                passthrough = await MeasurePassthroughAsync(balancers, peers, pgbench);
+            if (IncludesPart(BalancerOptions.Front))
+                front = await MeasureFrontAsync(balancers, peers, pgbench);
         }
 
         return new BalancerReport(
@@ -42,17 +45,17 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             options,
             [.. _targets.DistinctBy(target => target.Version)],
             passthrough,
-            BenchRatio.OfAll(passthrough),
+            BenchRatio.CompareAll(passthrough),
             connections,
             outages,
             front,
-            BenchRatio.OfAll(front)
+            BenchRatio.CompareAll(front)
         );
     }
 
-    private bool Has(string part) => options.Parts.Contains(part);
+    private bool IncludesPart(string part) => options.Parts.Contains(part);
 
-    private BenchOptions PoolerOptions(int pool) =>
+    private BenchOptions CreatePoolerOptions(int pool) =>
         new()
         {
             Clients = options.Clients,
@@ -64,7 +67,7 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             Scale = options.Scale,
         };
 
-    private async Task<BenchTarget> StartAsync(BenchPrograms programs, BenchProgram program)
+    private async Task<BenchTarget> StartAsync(BenchProcesses programs, BenchProgram program)
     {
         run.Report($"starting {program.Name}");
         var target = await programs.StartAsync(program, run.Cancellation);
@@ -72,9 +75,13 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         return target;
     }
 
-    private async Task<IReadOnlyList<BenchSeries>> PassAsync(Balancers balancers, BenchPeers peers, Pgbench pgbench)
+    private async Task<IReadOnlyList<BenchSeries>> MeasurePassthroughAsync(
+        Balancers balancers,
+        BenchEnvironment peers,
+        Pgbench pgbench
+    )
     {
-        await using BenchPrograms programs = new();
+        await using BenchProcesses programs = new();
         return await CompareAsync(
             pgbench,
             await StartAsync(programs, balancers.Haproxy(peers.Postgres.Port)),
@@ -82,14 +89,18 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         );
     }
 
-    /// <summary>dcp gets as many server connections as the two PgBouncers together.</summary>
-    private async Task<IReadOnlyList<BenchSeries>> FrontAsync(Balancers balancers, BenchPeers peers, Pgbench pgbench)
+    /// <summary>dcp gets as many server connections as the two PgBouncerSettings together.</summary>
+    private async Task<IReadOnlyList<BenchSeries>> MeasureFrontAsync(
+        Balancers balancers,
+        BenchEnvironment peers,
+        Pgbench pgbench
+    )
     {
-        await using BenchPrograms programs = new();
+        await using BenchProcesses programs = new();
         BenchTarget[] poolers =
         [
-            await PoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
-            await PoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
+            await StartPoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
+            await StartPoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
         ];
         var balancer = await programs.StartAsync(balancers.Haproxy(poolers[0].Port, poolers[1].Port), run.Cancellation);
         var stack = balancer with
@@ -99,28 +110,28 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             MorePids = [poolers[0].Pid!.Value, poolers[1].Pid!.Value],
         };
         _targets.Add(stack);
-        return await CompareAsync(pgbench, stack, await PoolerAsync(BenchOptions.Dcp, options.Pool));
+        return await CompareAsync(pgbench, stack, await StartPoolerAsync(BenchOptions.Dcp, options.Pool));
 
-        async Task<BenchTarget> PoolerAsync(string name, int pool)
+        async Task<BenchTarget> StartPoolerAsync(string name, int pool)
         {
-            var setup = PoolerOptions(pool);
+            var setup = CreatePoolerOptions(pool);
             var program = await Poolers.FindAsync(name, setup, run.Cancellation);
-            return await programs.StartAsync(program.For(setup, peers.Postgres), run.Cancellation);
+            return await programs.StartAsync(program.Configure(setup, peers.Postgres), run.Cancellation);
         }
     }
 
     private Task<IReadOnlyList<BenchSeries>> CompareAsync(Pgbench pgbench, params BenchTarget[] targets) =>
-        new BenchRunner(PoolerOptions(options.Pool), run).CompareAsync(pgbench, targets);
+        new BenchRunner(CreatePoolerOptions(options.Pool), run).CompareAsync(pgbench, targets);
 
-    private async Task<IReadOnlyList<ConnectSample>> ConnectAsync(Balancers balancers)
+    private async Task<IReadOnlyList<ConnectSample>> MeasureConnectsAsync(Balancers balancers)
     {
-        using EchoTarget one = new();
-        using EchoTarget two = new();
-        await using BenchPrograms programs = new();
+        using EchoTarget firstBackend = new();
+        using EchoTarget secondBackend = new();
+        await using BenchProcesses programs = new();
         BenchTarget[] targets =
         [
-            await StartAsync(programs, balancers.Haproxy(one.Port, two.Port)),
-            await StartAsync(programs, Balancers.Dcp(one.Port, two.Port)),
+            await StartAsync(programs, balancers.Haproxy(firstBackend.Port, secondBackend.Port)),
+            await StartAsync(programs, Balancers.Dcp(firstBackend.Port, secondBackend.Port)),
         ];
         var samples = await run.CompareAsync("connections", targets, options.Rounds, MeasureAsync);
         return [.. samples.SelectMany(rounds => rounds)];
@@ -130,42 +141,42 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             EchoClients clients = new(target.Port, ConnectingClients, TimeSpan.Zero, run.Time);
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
             var cpu = target.ReadCpu();
-            var began = run.Time.GetTimestamp();
+            var startedAt = run.Time.GetTimestamp();
             stop.CancelAfter(TimeSpan.FromSeconds(round == 0 ? 1 : options.Seconds));
             await clients.RunAsync(stop.Token);
             run.Cancellation.ThrowIfCancellationRequested();
             return new ConnectSample(
                 target.Name,
                 clients.Connections,
-                clients.Errors.Count,
-                clients.Connections / run.Time.GetElapsedTime(began).TotalSeconds,
+                clients.ErrorTimes.Count,
+                clients.Connections / run.Time.GetElapsedTime(startedAt).TotalSeconds,
                 (target.ReadCpu() - cpu) / Math.Max(1, clients.Connections)
             );
         }
     }
 
-    private async Task<OutageSample> DieAsync(Func<int[], BenchProgram> balancer)
+    private async Task<OutageSample> MeasureOutageAsync(Func<int[], BenchProgram> balancer)
     {
-        using EchoTarget one = new();
-        using EchoTarget two = new();
-        await using BenchPrograms programs = new();
-        var target = await StartAsync(programs, balancer([one.Port, two.Port]));
-        EchoClients clients = new(target.Port, OutageClients, OutagePause, run.Time);
+        using EchoTarget firstBackend = new();
+        using EchoTarget secondBackend = new();
+        await using BenchProcesses programs = new();
+        var target = await StartAsync(programs, balancer([firstBackend.Port, secondBackend.Port]));
+        EchoClients clients = new(target.Port, OutageClients, OutageConnectInterval, run.Time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
         var running = clients.RunAsync(stop.Token);
-        await Task.Delay(BeforeDeath, run.Cancellation);
-        var died = run.Time.GetTimestamp();
-        one.Die();
-        await Task.Delay(AfterDeath, run.Cancellation);
+        await Task.Delay(TimeBeforeKill, run.Cancellation);
+        var killedAt = run.Time.GetTimestamp();
+        firstBackend.Kill();
+        await Task.Delay(TimeAfterKill, run.Cancellation);
         await stop.CancelAsync();
         await running;
-        long[] errors = [.. clients.Errors.Where(at => at >= died)];
+        long[] errors = [.. clients.ErrorTimes.Where(failedAt => failedAt >= killedAt)];
         return new OutageSample(
             target.Name,
             clients.Connections,
             errors.Length,
-            errors.Length == 0 ? 0 : run.Time.GetElapsedTime(died, errors.Max()).TotalMilliseconds,
-            clients.Slowest.TotalMilliseconds
+            errors.Length == 0 ? 0 : run.Time.GetElapsedTime(killedAt, errors.Max()).TotalMilliseconds,
+            clients.MaxLatency.TotalMilliseconds
         );
     }
 }

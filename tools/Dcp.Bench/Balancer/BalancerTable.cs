@@ -24,8 +24,8 @@ internal static class BalancerTable
         foreach (var target in report.Connections.GroupBy(sample => sample.Target))
         {
             console.WriteLine(
-                $"new connections: {target.Key}: {Spread.Of(target, sample => sample.ConnectionsPerSecond).Format("N0")}/s, "
-                    + $"CPU µs each {Spread.Of(target, sample => sample.CpuMicroseconds).Format("0.0")}, failed {target.Sum(sample => sample.Failed)}"
+                $"new connections: {target.Key}: {Spread.From(target, sample => sample.ConnectionsPerSecond).Format("N0")}/s, "
+                    + $"CPU µs each {Spread.From(target, sample => sample.CpuMicroseconds).Format("0.0")}, failed {target.Sum(sample => sample.Failed)}"
             );
         }
 

@@ -13,7 +13,7 @@ internal sealed class Balancers(string haproxy, string version, int threads)
     {
         var program = BenchProgram.Find("haproxy")
             ?? throw new BenchException("HAProxy is not installed (Debian, Ubuntu: apt-get install haproxy)");
-        var version = await BenchProgram.FirstLineAsync(cancellation, program, "-v");
+        var version = await BenchProgram.ReadFirstLineAsync(cancellation, program, "-v");
         return new Balancers(program, string.Join(' ', version.Split(' ').Take(3)), threads);
     }
 
@@ -51,7 +51,7 @@ internal sealed class Balancers(string haproxy, string version, int threads)
         );
 
     internal static BenchProgram Dcp(params int[] targets) =>
-        OwnProgram.Serve(
+        DcpExecutable.Serve(
             (
                 "dcp.ini",
                 $$"""

@@ -7,19 +7,19 @@ namespace Dcp.Bench.Balancer;
 /// <param name="pause">Delay between a client's connections.</param>
 internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimeProvider time)
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
 
-    private readonly ConcurrentBag<long> _errors = [];
+    private readonly ConcurrentBag<long> _errorTimes = [];
     private long _connections;
-    private long _slowest;
+    private long _maxLatencyTicks;
 
     /// <summary>Number of successful connections.</summary>
     internal long Connections => Interlocked.Read(ref _connections);
 
     /// <summary>Timestamps of the failed attempts.</summary>
-    internal IReadOnlyCollection<long> Errors => _errors;
+    internal IReadOnlyCollection<long> ErrorTimes => _errorTimes;
 
-    internal TimeSpan Slowest => TimeSpan.FromTicks(Interlocked.Read(ref _slowest));
+    internal TimeSpan MaxLatency => TimeSpan.FromTicks(Interlocked.Read(ref _maxLatencyTicks));
 
     /// <summary>Runs until <paramref name="stop"/> is canceled, then waits for open connections to finish.</summary>
     internal Task RunAsync(CancellationToken stop) =>
@@ -30,17 +30,17 @@ internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimePro
         var buffer = new byte[16];
         while (!stop.IsCancellationRequested)
         {
-            var began = time.GetTimestamp();
-            if (await TryAsync(buffer))
+            var startedAt = time.GetTimestamp();
+            if (await TryEchoAsync(buffer))
             {
                 Interlocked.Increment(ref _connections);
-                var took = time.GetElapsedTime(began).Ticks;
-                for (var known = _slowest; took > known; known = _slowest)
-                    Interlocked.CompareExchange(ref _slowest, took, known);
+                var elapsed = time.GetElapsedTime(startedAt).Ticks;
+                for (var currentMax = _maxLatencyTicks; elapsed > currentMax; currentMax = _maxLatencyTicks)
+                    Interlocked.CompareExchange(ref _maxLatencyTicks, elapsed, currentMax);
             }
             else
             {
-                _errors.Add(time.GetTimestamp());
+                _errorTimes.Add(time.GetTimestamp());
             }
 
             if (pause > TimeSpan.Zero)
@@ -48,10 +48,10 @@ internal sealed class EchoClients(int port, int clients, TimeSpan pause, TimePro
         }
     }
 
-    private async Task<bool> TryAsync(byte[] buffer)
+    private async Task<bool> TryEchoAsync(byte[] buffer)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        using CancellationTokenSource limit = new(s_patience);
+        using CancellationTokenSource limit = new(s_timeout);
         try
         {
             await socket.ConnectAsync("127.0.0.1", port, limit.Token);

@@ -23,7 +23,7 @@ internal sealed class EchoTarget : IDisposable
     internal int Port { get; }
 
     /// <summary>Stops listening and resets all open connections.</summary>
-    internal void Die()
+    internal void Kill()
     {
         _listener.Dispose();
         lock (_gate)
@@ -37,7 +37,7 @@ internal sealed class EchoTarget : IDisposable
         }
     }
 
-    public void Dispose() => Die();
+    public void Dispose() => Kill();
 
     private async Task AcceptAsync()
     {

@@ -8,9 +8,9 @@ namespace Dcp.Bench.Copy;
 /// <summary>A table of a given size, and concurrent clients that copy it out or copy the same amount in.</summary>
 internal sealed class CopyClients(ScratchPostgres postgres, int count, int megabytes, CancellationToken cancellation)
 {
-    private readonly byte[] _megabyte = CopyRows.MakeMegabyte();
+    private readonly byte[] _megabyte = CopyRows.CreateMegabyte();
 
-    private long Rows => (long)CopyRows.PerMegabyte * megabytes;
+    private long Rows => (long)CopyRows.RowsPerMegabyte * megabytes;
 
     /// <exception cref="BenchException">The database rejected the login.</exception>
     internal async Task PrepareAsync()
@@ -22,12 +22,12 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
             cancellation
         );
         for (var client = 0; client < count; client++)
-            await connection.RunAsync($"create unlogged table {Into(client)} (line text)", cancellation);
+            await connection.RunAsync($"create unlogged table {GetTableName(client)} (line text)", cancellation);
     }
 
     /// <returns>Time until the last client received all data.</returns>
     /// <exception cref="BenchException">A client got an error or the wrong number of bytes.</exception>
-    internal Task<TimeSpan> CopyOutAsync(int port) => AllAsync(port, ReadAsync);
+    internal Task<TimeSpan> CopyOutAsync(int port) => RunAllAsync(port, ReadAsync);
 
     /// <summary>Each client copies into its own table.</summary>
     /// <returns>Time until the server confirmed the last COPY.</returns>
@@ -37,24 +37,27 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
         await using var direct = await OpenAsync(postgres.Port, 1);
         var connection = direct.Connections[0];
         for (var client = 0; client < count; client++)
-            await connection.RunAsync($"truncate {Into(client)}", cancellation);
-        var took = await AllAsync(port, WriteAsync);
+            await connection.RunAsync($"truncate {GetTableName(client)}", cancellation);
+        var elapsed = await RunAllAsync(port, WriteAsync);
         for (var client = 0; client < count; client++)
         {
-            var rows = await connection.AskAsync<long>($"select count(*) from {Into(client)}", cancellation);
+            var rows = await connection.QueryScalarAsync<long>(
+                $"select count(*) from {GetTableName(client)}",
+                cancellation
+            );
             if (rows != Rows)
-                throw new BenchException($"{Into(client)} has {rows} rows, but {Rows} were sent");
+                throw new BenchException($"{GetTableName(client)} has {rows} rows, but {Rows} were sent");
         }
 
-        return took;
+        return elapsed;
     }
 
-    private static string Into(int client) => $"copied_in_{client}";
+    private static string GetTableName(int client) => $"copied_in_{client}";
 
-    private async Task<TimeSpan> AllAsync(int port, Func<NpgsqlConnection, int, Task> copyAsync)
+    private async Task<TimeSpan> RunAllAsync(int port, Func<NpgsqlConnection, int, Task> copyAsync)
     {
         await using var clients = await OpenAsync(port, count);
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         try
         {
             await Task.WhenAll(
@@ -68,7 +71,7 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
             throw new BenchException($"COPY failed: {e.Message}");
         }
 
-        return Stopwatch.GetElapsedTime(began);
+        return Stopwatch.GetElapsedTime(startedAt);
     }
 
     private async Task ReadAsync(NpgsqlConnection connection, int client)
@@ -89,7 +92,7 @@ internal sealed class CopyClients(ScratchPostgres postgres, int count, int megab
     private async Task WriteAsync(NpgsqlConnection connection, int client)
     {
         await using var rows = await connection.BeginRawBinaryCopyAsync(
-            $"copy {Into(client)} from stdin (format binary)",
+            $"copy {GetTableName(client)} from stdin (format binary)",
             cancellation
         );
         await rows.WriteAsync(CopyRows.Header, cancellation);

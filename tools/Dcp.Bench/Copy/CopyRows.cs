@@ -10,7 +10,7 @@ internal static class CopyRows
 {
     internal const int TextBytes = RowBytes - sizeof(short) - sizeof(int);
     internal const int RowBytes = 1000;
-    internal const int PerMegabyte = 1000;
+    internal const int RowsPerMegabyte = 1000;
 
     /// <summary>Signature, no flags, no extension.</summary>
     internal static readonly byte[] Header = [.. "PGCOPY\n"u8, 0xff, .. "\r\n\0"u8, 0, 0, 0, 0, 0, 0, 0, 0];
@@ -18,9 +18,9 @@ internal static class CopyRows
     /// <summary>A field count of -1 marks the end.</summary>
     internal static readonly byte[] Trailer = [0xff, 0xff];
 
-    internal static byte[] MakeMegabyte()
+    internal static byte[] CreateMegabyte()
     {
-        var rows = new byte[PerMegabyte * RowBytes];
+        var rows = new byte[RowsPerMegabyte * RowBytes];
         for (var row = 0; row < rows.Length; row += RowBytes)
         {
             BinaryPrimitives.WriteInt16BigEndian(rows.AsSpan(row), 1);

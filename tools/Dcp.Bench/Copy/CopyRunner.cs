@@ -12,7 +12,7 @@ internal sealed class CopyRunner(CopyOptions options, BenchRun run)
             Targets = [BenchOptions.Direct, BenchOptions.PgBouncer, BenchOptions.Dcp],
             Pool = options.Clients,
         };
-        await using var peers = await BenchPeers.StartAsync(setup, run.Cancellation);
+        await using var peers = await BenchEnvironment.StartAsync(setup, run.Cancellation);
         CopyClients clients = new(peers.Postgres, options.Clients, options.Megabytes, run.Cancellation);
         await clients.PrepareAsync();
         return new CopyReport(
@@ -40,10 +40,10 @@ internal sealed class CopyRunner(CopyOptions options, BenchRun run)
 
         async Task<CopySample?> MeasureAsync(BenchTarget target)
         {
-            var (memory, cpu) = (target.Pid is { } pid ? PeakMemory.Restart(pid) : 0, target.ReadCpu());
-            var took = await copyAsync(target.Port);
+            var (memory, cpu) = (target.Pid is { } pid ? PeakMemory.Reset(pid) : 0, target.ReadCpu());
+            var elapsed = await copyAsync(target.Port);
             cpu = target.ReadCpu() - cpu;
-            var speed = total / took.TotalSeconds;
+            var speed = total / elapsed.TotalSeconds;
             return target.Pid is { } pooler
                 ? new CopySample(speed, cpu / total, PeakMemory.Read(pooler) - memory)
                 : new CopySample(speed, null, null);

@@ -8,7 +8,7 @@ internal static class PeakMemory
     /// <summary>Resets the peak.</summary>
     /// <returns>The current resident memory, in bytes.</returns>
     /// <exception cref="BenchException">The process has exited or belongs to another user.</exception>
-    internal static long Restart(int pid)
+    internal static long Reset(int pid)
     {
         try
         {

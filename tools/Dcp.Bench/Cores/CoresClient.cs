@@ -9,15 +9,15 @@ namespace Dcp.Bench.Cores;
 /// previous one completes.
 /// </summary>
 /// <param name="quota">Shared limit on the number of transactions; null for none.</param>
-internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = null) : MemoryScript
+internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = null) : ScriptedPeer
 {
     internal const string Name = "bench";
 
     private byte[] _request = requests.First;
 
-    public override ReadOnlyMemory<byte> Opening { get; } = Startup();
+    public override ReadOnlyMemory<byte> InitialBytes { get; } = CreateStartupMessage();
 
-    public override ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> bytes)
+    public override ReadOnlyMemory<byte> Respond(ReadOnlySpan<byte> bytes)
     {
         if (!bytes.EndsWith("SELECT 1\0Z\0\0\0\u0005I"u8) && !IsReady(bytes))
             return default;
@@ -35,7 +35,7 @@ internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = nu
         return false;
     }
 
-    private static ReadOnlyMemory<byte> Startup()
+    private static ReadOnlyMemory<byte> CreateStartupMessage()
     {
         System.Buffers.ArrayBufferWriter<byte> startup = new();
         FrontendMessages.WriteStartupMessage(

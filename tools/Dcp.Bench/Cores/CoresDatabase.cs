@@ -10,7 +10,7 @@ namespace Dcp.Bench.Cores;
 /// statements of <see cref="CoresRequests"/> return one row. All others come from dcp itself and return an empty
 /// result.
 /// </summary>
-internal sealed class CoresDatabase : MemoryScript
+internal sealed class CoresDatabase : ScriptedPeer
 {
     // A type's OID and length.
     private const string Int4 = "\0\0\0\u0017\0\u0004";
@@ -34,7 +34,7 @@ internal sealed class CoresDatabase : MemoryScript
         .. Message('Z', "I"),
     ];
 
-    private static readonly byte[] s_answer =
+    private static readonly byte[] s_response =
     [
         .. Message('T', "\0\u0001abalance\0\0\0\u0040\u0001\0\u0003\0\0\0\u0017\0\u0004\u00ff\u00ff\u00ff\u00ff\0\0"),
         .. Message('D', "\0\u0001\0\0\0\u00010"),
@@ -50,7 +50,7 @@ internal sealed class CoresDatabase : MemoryScript
     private static readonly byte[] s_noRows = Message('C', "SELECT 0\0");
 
     /// <summary>The row that reports an empty catalog to dcp.</summary>
-    private static readonly byte[] s_emptyCatalogue = Message(
+    private static readonly byte[] s_emptySchemaRow = Message(
         'D',
         "\0\u0005\0\0\0\u0001n\0\0\0\u00011\0\0\0\0\0\0\0\u00010\0\0\0\0"
     );
@@ -74,17 +74,17 @@ internal sealed class CoresDatabase : MemoryScript
     /// <summary>A partially received message.</summary>
     private byte[] _incomplete = [];
 
-    private bool _in;
+    private bool _isLoggedIn;
     private bool _portalHasRow;
 
-    public override ReadOnlyMemory<byte> Answer(ReadOnlySpan<byte> bytes)
+    public override ReadOnlyMemory<byte> Respond(ReadOnlySpan<byte> bytes)
     {
         // The mock's instructions are counted with the pooler's, so the most common request has a fast path.
         if (bytes.SequenceEqual(CoresRequests.Query))
-            return s_answer;
-        if (_in)
-            return AnswerMessages(_incomplete.Length == 0 ? bytes : (byte[])[.. _incomplete, .. bytes]);
-        _in = true;
+            return s_response;
+        if (_isLoggedIn)
+            return RespondToMessages(_incomplete.Length == 0 ? bytes : (byte[])[.. _incomplete, .. bytes]);
+        _isLoggedIn = true;
         return s_login;
     }
 
@@ -100,16 +100,16 @@ internal sealed class CoresDatabase : MemoryScript
 
     private static string Column(string name, string type) => $"{name}\0\0\0\0\0\0\0{type}\u00ff\u00ff\u00ff\u00ff\0\0";
 
-    private static ReadOnlySpan<byte> FirstString(ReadOnlySpan<byte> body) => body[..(body.IndexOf((byte)0) + 1)];
+    private static ReadOnlySpan<byte> ReadFirstString(ReadOnlySpan<byte> body) => body[..(body.IndexOf((byte)0) + 1)];
 
-    private ReadOnlyMemory<byte> AnswerMessages(ReadOnlySpan<byte> bytes)
+    private ReadOnlyMemory<byte> RespondToMessages(ReadOnlySpan<byte> bytes)
     {
         _output.ResetWrittenCount();
         while (
             bytes.Length >= 5 && 1 + BinaryPrimitives.ReadInt32BigEndian(bytes[1..]) is var end && end <= bytes.Length
         )
         {
-            Write(AnswerMessage(bytes[..end]));
+            Write(RespondToMessage(bytes[..end]));
             bytes = bytes[end..];
         }
 
@@ -118,15 +118,15 @@ internal sealed class CoresDatabase : MemoryScript
     }
 
     /// <summary>Returns the last part of the response, after writing any earlier parts.</summary>
-    private ReadOnlySpan<byte> AnswerMessage(ReadOnlySpan<byte> message)
+    private ReadOnlySpan<byte> RespondToMessage(ReadOnlySpan<byte> message)
     {
         var body = message[5..];
         switch ((char)message[0])
         {
             case 'Q' when message.SequenceEqual(CoresRequests.Query):
-                return s_answer;
+                return s_response;
             case 'Q' when body.IndexOf("txid_snapshot_xmin"u8) >= 0:
-                Write(s_emptyCatalogue);
+                Write(s_emptySchemaRow);
                 Write(s_noRows);
                 return s_ready;
             case 'Q':
@@ -138,7 +138,7 @@ internal sealed class CoresDatabase : MemoryScript
                 Prepare(body);
                 return "1\0\0\0\u0004"u8;
             case 'B':
-                _portalHasRow = IndexOf(body[FirstString(body).Length..]) >= 0;
+                _portalHasRow = IndexOf(body[ReadFirstString(body).Length..]) >= 0;
                 if (!_portalHasRow)
                     ReportName(body);
                 return "2\0\0\0\u0004"u8;
@@ -161,17 +161,17 @@ internal sealed class CoresDatabase : MemoryScript
 
     private void Prepare(ReadOnlySpan<byte> body)
     {
-        var name = FirstString(body);
-        var known = IndexOf(name);
+        var name = ReadFirstString(body);
+        var index = IndexOf(name);
         if (body[name.Length..].StartsWith(s_statement))
         {
-            if (known < 0)
+            if (index < 0)
                 _names.Add(name.ToArray());
             return;
         }
 
-        if (known >= 0)
-            _names.RemoveAt(known);
+        if (index >= 0)
+            _names.RemoveAt(index);
         ReportName(body);
     }
 

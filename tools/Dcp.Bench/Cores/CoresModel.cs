@@ -6,24 +6,25 @@ namespace Dcp.Bench.Cores;
 /// takes the lock. The extra cost of a transaction on two cores comes from cache lines last used by the other core.
 /// That applies to 1/2 of shared lines on two cores and (n - 1)/n on n cores, so the cost at most doubles.
 /// </summary>
-/// <param name="Work">Total microseconds per transaction on one reactor.</param>
-/// <param name="Shared">Extra microseconds on two reactors, excluding lock waits.</param>
-/// <param name="Hold">Microseconds that a transaction holds the lock, measured on two reactors.</param>
-internal sealed record CoresModel(double Work, double Shared, double Hold)
+/// <param name="WorkMicroseconds">Total microseconds per transaction on one reactor.</param>
+/// <param name="SharingMicroseconds">Extra microseconds on two reactors, excluding lock waits.</param>
+/// <param name="HoldMicroseconds">Microseconds that a transaction holds the lock, measured on two reactors.</param>
+internal sealed record CoresModel(double WorkMicroseconds, double SharingMicroseconds, double HoldMicroseconds)
 {
     /// <summary>Throughput of n reactors divided by that of one.</summary>
     public double Speedup(int reactors)
     {
-        var own = Math.Max(0, Work - Hold) + (Shared * 2 * (reactors - 1) / reactors);
+        var unlocked =
+            Math.Max(0, WorkMicroseconds - HoldMicroseconds) + (SharingMicroseconds * 2 * (reactors - 1) / reactors);
         double queue = 0;
         double rate = 0;
         for (var n = 1; n <= reactors; n++)
         {
-            var stay = Hold * (1 + queue);
-            rate = n / (own + stay);
-            queue = rate * stay;
+            var residence = HoldMicroseconds * (1 + queue);
+            rate = n / (unlocked + residence);
+            queue = rate * residence;
         }
 
-        return rate * Work;
+        return rate * WorkMicroseconds;
     }
 }

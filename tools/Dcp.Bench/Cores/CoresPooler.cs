@@ -10,8 +10,8 @@ namespace Dcp.Bench.Cores;
 /// <summary>A complete pooler on the in-memory transport, with a mock database on the same reactors.</summary>
 internal sealed class CoresPooler : IAsyncDisposable
 {
-    private static readonly IPEndPoint s_front = new(IPAddress.Parse("10.0.0.9"), 6432);
-    private static readonly IPEndPoint s_back = new(IPAddress.Parse("10.0.0.1"), 5432);
+    private static readonly IPEndPoint s_poolerAddress = new(IPAddress.Parse("10.0.0.9"), 6432);
+    private static readonly IPEndPoint s_databaseAddress = new(IPAddress.Parse("10.0.0.1"), 5432);
 
     private readonly Pooler _pooler;
 
@@ -24,14 +24,14 @@ internal sealed class CoresPooler : IAsyncDisposable
     internal MemoryTransport Transport { get; }
 
     /// <summary>The only pool, once a client has logged in.</summary>
-    internal Pool Hot => _pooler.Host.Pools.All.Single();
+    internal Pool OnlyPool => _pooler.Host.Pools.All.Single();
 
     internal static async Task<CoresPooler> StartAsync(int reactors, int pool, TimeProvider clock)
     {
         MemoryTransport transport = new(new MemorySettings { Reactors = reactors, Clock = clock });
-        transport.Answer(s_back, () => new CoresDatabase());
+        transport.ServeScripted(s_databaseAddress, () => new CoresDatabase());
         transport.StartThreads();
-        CoresPooler started = new(transport, new Pooler(Configuration(pool), transport, NullLogger.Instance));
+        CoresPooler started = new(transport, new Pooler(CreateConfig(pool), transport, NullLogger.Instance));
         await started._pooler.StartAsync();
         return started;
     }
@@ -42,17 +42,17 @@ internal sealed class CoresPooler : IAsyncDisposable
         await Transport.DisposeAsync();
     }
 
-    internal void Arrive(CoresClient client) => Transport.Arrive(s_front, client);
+    internal void Connect(CoresClient client) => Transport.ConnectScripted(s_poolerAddress, client);
 
-    private static DcpConfig Configuration(int pool)
+    private static DcpConfig CreateConfig(int pool)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"""
             [databases]
-            app = host={s_back.Address} port={s_back.Port} user=app retry_drained=0
+            app = host={s_databaseAddress.Address} port={s_databaseAddress.Port} user=app retry_drained=0
             [pgbouncer]
-            listen_addr = {s_front.Address}
-            listen_port = {s_front.Port}
+            listen_addr = {s_poolerAddress.Address}
+            listen_port = {s_poolerAddress.Port}
             unix_socket_dir =
             auth_type = any
             pool_mode = transaction

@@ -4,7 +4,7 @@ namespace Dcp.Bench.Cores;
 internal sealed class CoresQuota(long transactions)
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private long _left = transactions;
+    private long _remaining = transactions;
 
     /// <summary>Completes when the quota is used up.</summary>
     internal Task Done => _done.Task;
@@ -12,9 +12,9 @@ internal sealed class CoresQuota(long transactions)
     /// <summary>Returns false if the quota is used up.</summary>
     internal bool TryBegin()
     {
-        if (_left == 0)
+        if (_remaining == 0)
             return false;
-        if (--_left == 0)
+        if (--_remaining == 0)
             _done.TrySetResult();
         return true;
     }

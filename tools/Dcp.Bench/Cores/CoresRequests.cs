@@ -18,7 +18,7 @@ internal sealed record CoresRequests(byte[] First, byte[] Next)
 
     private static readonly byte[] s_execute = [.. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
 
-    internal static CoresRequests Of(string mode)
+    internal static CoresRequests ForMode(string mode)
     {
         byte[] unnamed = [.. Parse(""), .. Bind(""), .. Message('D', "P\0"), .. s_execute];
         byte[] named = [.. Bind("account"), .. s_execute];

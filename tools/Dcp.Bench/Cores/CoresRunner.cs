@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Dcp.Net;
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Simulation;
 
 namespace Dcp.Bench.Cores;
@@ -51,13 +51,17 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     /// <summary>
     /// Runs a fixed number of transactions on one reactor, for instruction counters such as valgrind.
     /// </summary>
-    internal static async Task CountAsync(CoresOptions options, long transactions, CancellationToken cancellation)
+    internal static async Task RunFixedCountAsync(
+        CoresOptions options,
+        long transactions,
+        CancellationToken cancellation
+    )
     {
-        await using var pooler = await CoresPooler.StartAsync(1, options.Pool, new StandingClock());
+        await using var pooler = await CoresPooler.StartAsync(1, options.Pool, new StoppedClock());
         CoresQuota quota = new(transactions);
-        var requests = CoresRequests.Of(options.Mode);
+        var requests = CoresRequests.ForMode(options.Mode);
         for (var i = 0; i < options.Clients[0]; i++)
-            pooler.Arrive(new CoresClient(requests, quota));
+            pooler.Connect(new CoresClient(requests, quota));
         await quota.Done.WaitAsync(cancellation);
     }
 
@@ -71,50 +75,50 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             transport.Reactors[i].Post(() => Affinity.Pin(cpu));
         }
 
-        var requests = CoresRequests.Of(options.Mode);
+        var requests = CoresRequests.ForMode(options.Mode);
         for (var i = 0; i < count; i++)
-            pooler.Arrive(new CoresClient(requests));
+            pooler.Connect(new CoresClient(requests));
         await Task.Delay(s_warmUp, run.Cancellation);
-        var hot = pooler.Hot;
-        var meter = options.Metered ? hot.MeterGate() : null;
-        var before = Read(transport, hot);
+        var pool = pooler.OnlyPool;
+        var meter = options.Metered ? pool.StartLockMeter() : null;
+        var before = Read(transport, pool);
         await Task.Delay(TimeSpan.FromSeconds(options.Seconds), run.Cancellation);
-        var after = Read(transport, hot);
+        var after = Read(transport, pool);
 
         var elapsed = after.Time - before.Time;
         var cpuTime = after.Cpu - before.Cpu;
-        double done = after.Transactions - before.Transactions;
-        if (done == 0)
+        double completed = after.Transactions - before.Transactions;
+        if (completed == 0)
             throw new BenchException("no transactions completed");
-        var holds = Math.Max(meter?.Holds ?? 0, 1);
+        var holds = Math.Max(meter?.HoldCount ?? 0, 1);
         return new CoresSample(
-            done / elapsed,
-            done / cpuTime,
+            completed / elapsed,
+            completed / cpuTime,
             cpuTime / elapsed,
-            (after.Moves - before.Moves) / done,
-            (after.Allocated - before.Allocated) / done,
-            (meter?.Holds ?? 0) / done,
-            (double)(meter?.Contended ?? 0) / holds,
-            (double)(meter?.Sum ?? 0) / holds,
+            (after.Moves - before.Moves) / completed,
+            (after.Allocated - before.Allocated) / completed,
+            (meter?.HoldCount ?? 0) / completed,
+            (double)(meter?.ContendedCount ?? 0) / holds,
+            (double)(meter?.TotalNanoseconds ?? 0) / holds,
             meter?.Quantile(0.5) ?? 0,
             meter?.Quantile(0.99) ?? 0,
-            meter?.Longest ?? 0
+            meter?.MaxNanoseconds ?? 0
         );
     }
 
     private static (double Time, double Cpu, long Transactions, long Moves, long Allocated) Read(
         MemoryTransport transport,
-        Pool hot
+        Pool pool
     )
     {
         Counters sum = new();
-        foreach (var counters in hot.CountersByReactor)
+        foreach (var counters in pool.CountersByReactor)
             counters.AddTo(sum);
         return (
             Stopwatch.GetTimestamp() / (double)Stopwatch.Frequency,
             Environment.CpuUsage.TotalTime.TotalSeconds,
             sum.Transactions,
-            transport.Reactors.Sum((Reactor reactor) => reactor.Arrivals),
+            transport.Reactors.Sum((Reactor reactor) => reactor.MovedInCount),
             GC.GetTotalAllocatedBytes()
         );
     }
@@ -123,7 +127,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     /// A stopped clock. With a real one, a busy machine would inflate the count: whenever the process is descheduled,
     /// server connections appear to have been idle and are checked.
     /// </summary>
-    private sealed class StandingClock : TimeProvider
+    private sealed class StoppedClock : TimeProvider
     {
         private readonly long _now = Stopwatch.GetTimestamp();
 

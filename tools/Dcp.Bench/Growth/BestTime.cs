@@ -10,13 +10,13 @@ internal static class BestTime
 
     /// <summary>Times one of dcp's own commands from start to exit.</summary>
     /// <exception cref="BenchException">The command failed.</exception>
-    internal static async Task<double> OfCommandAsync(BenchProgram program, CancellationToken cancellation)
+    internal static async Task<double> MeasureCommandAsync(BenchProgram program, CancellationToken cancellation)
     {
-        var directory = Directory.CreateTempSubdirectory(BenchPrograms.ScratchPrefix).FullName;
+        var directory = Directory.CreateTempSubdirectory(BenchProcesses.ScratchPrefix).FullName;
         try
         {
-            string[] command = [.. program.Unpack(directory, FreePort.Find())];
-            return await OfAsync(async () =>
+            string[] command = [.. program.WriteFiles(directory, FreePort.Find())];
+            return await MeasureBestAsync(async () =>
             {
                 var (code, _, error) = await ExternalProgram.RunAsync(new(command[0], command[1..]), cancellation);
                 if (code != 0)
@@ -29,9 +29,10 @@ internal static class BestTime
         }
     }
 
-    internal static Task<double> OfAsync(Func<Task> workAsync) => OfAsync(Rounds, () => MeasureAsync(workAsync));
+    internal static Task<double> MeasureBestAsync(Func<Task> workAsync) =>
+        MeasureBestAsync(Rounds, () => MeasureOnceAsync(workAsync));
 
-    internal static async Task<double> OfAsync(int rounds, Func<Task<double>> measureAsync)
+    internal static async Task<double> MeasureBestAsync(int rounds, Func<Task<double>> measureAsync)
     {
         var best = double.PositiveInfinity;
         for (var round = 0; round < rounds; round++)
@@ -40,10 +41,10 @@ internal static class BestTime
     }
 
     /// <summary>Times a single round.</summary>
-    internal static async Task<double> MeasureAsync(Func<Task> workAsync)
+    internal static async Task<double> MeasureOnceAsync(Func<Task> workAsync)
     {
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         await workAsync();
-        return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        return Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds;
     }
 }

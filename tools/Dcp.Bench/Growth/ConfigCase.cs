@@ -7,9 +7,10 @@ internal sealed class ConfigCase(int size) : IGrowthCase
 {
     private const string Admin = "admin";
 
-    public IReadOnlyList<string> Figures { get; } = ["databases and users: dcp check", "databases and users: RELOAD"];
+    public IReadOnlyList<string> MetricNames { get; } =
+    ["databases and users: dcp check", "databases and users: RELOAD"];
 
-    public int Size => size;
+    public int BaseSize => size;
 
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
@@ -25,15 +26,15 @@ internal sealed class ConfigCase(int size) : IGrowthCase
         }
 
         var program = GrowthPooler.Configure(entries.ToString(), Admin, secrets.ToString());
-        var check = await BestTime.OfCommandAsync(
+        var check = await BestTime.MeasureCommandAsync(
             program with
             {
-                Command = [OwnProgram.Word, "check", program.Command[^1]],
+                Command = [DcpExecutable.Placeholder, "check", program.Command[^1]],
             },
             cancellation
         );
         await using var pooler = await GrowthPooler.StartAsync(program, Admin, cancellation);
         using var console = await pooler.ConnectAsync("pgbouncer", cancellation);
-        return [check, await BestTime.OfAsync(() => console.QueryAsync("RELOAD", cancellation))];
+        return [check, await BestTime.MeasureBestAsync(() => console.QueryAsync("RELOAD", cancellation))];
     }
 }

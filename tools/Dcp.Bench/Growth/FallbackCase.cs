@@ -5,17 +5,17 @@ namespace Dcp.Bench.Growth;
 /// <summary>Creates databases from the <c>*</c> entry by connecting to each once, then leaves them idle.</summary>
 internal sealed class FallbackCase(ScratchPostgres postgres, int size) : IGrowthCase
 {
-    private const int AtOnce = 8;
+    private const int MaxConcurrentLogins = 8;
 
-    private static readonly TimeSpan s_rest = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_idleTime = TimeSpan.FromSeconds(2);
 
     /// <summary>Long enough for several maintenance passes over the idle databases.</summary>
-    private static readonly TimeSpan s_turn = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan s_maintenanceTime = TimeSpan.FromSeconds(0.5);
 
-    public IReadOnlyList<string> Figures { get; } =
+    public IReadOnlyList<string> MetricNames { get; } =
     ["databases from *: CPU of a visit to each", "then idle: CPU a second", "then idle: longest wait of a query"];
 
-    public int Size => size;
+    public int BaseSize => size;
 
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
@@ -25,17 +25,21 @@ internal sealed class FallbackCase(ScratchPostgres postgres, int size) : IGrowth
         var before = pooler.CpuMs;
         await Parallel.ForEachAsync(
             Enumerable.Range(0, size),
-            new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation },
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentLogins, CancellationToken = cancellation },
             async (number, stop) =>
             {
                 using var client = await pooler.ConnectAsync($"visited{number}", stop);
                 await client.QueryAsync("select 1", stop);
             }
         );
-        var visited = pooler.CpuMs;
-        await Task.Delay(s_rest, cancellation);
-        var rested = pooler.CpuMs;
-        var wait = await GrowthPooler.LongestWaitAsync(other, () => Task.Delay(s_turn, cancellation), cancellation);
-        return [visited - before, (rested - visited) / s_rest.TotalSeconds, wait];
+        var cpuAfterConnects = pooler.CpuMs;
+        await Task.Delay(s_idleTime, cancellation);
+        var cpuAfterIdle = pooler.CpuMs;
+        var wait = await GrowthPooler.MeasureMaxWaitAsync(
+            other,
+            () => Task.Delay(s_maintenanceTime, cancellation),
+            cancellation
+        );
+        return [cpuAfterConnects - before, (cpuAfterIdle - cpuAfterConnects) / s_idleTime.TotalSeconds, wait];
     }
 }

@@ -10,11 +10,11 @@ internal sealed class GrowthPooler : IAsyncDisposable
 {
     private const int Rounds = 5;
 
-    private readonly BenchPrograms _programs;
+    private readonly BenchProcesses _programs;
     private readonly BenchTarget _target;
     private readonly string _user;
 
-    private GrowthPooler(BenchPrograms programs, BenchTarget target, string user) =>
+    private GrowthPooler(BenchProcesses programs, BenchTarget target, string user) =>
         (_programs, _target, _user) = (programs, target, user);
 
     /// <summary>CPU time used so far, in milliseconds.</summary>
@@ -44,7 +44,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        BenchPrograms programs = new();
+        BenchProcesses programs = new();
         try
         {
             return new GrowthPooler(programs, await programs.StartAsync(program, cancellation), user);
@@ -60,7 +60,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
     /// <param name="user">The admin console user.</param>
     /// <param name="secrets">Lines of auth_file.</param>
     internal static BenchProgram Configure(string entries, string user, string secrets) =>
-        OwnProgram.Serve(
+        DcpExecutable.Serve(
             (
                 "bench.ini",
                 $$"""
@@ -90,7 +90,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
     {
         try
         {
-            return await SimpleQueryClient.ConnectAsync(SettingsFor(database), cancellation);
+            return await SimpleQueryClient.ConnectAsync(CreateSettings(database), cancellation);
         }
         catch (Exception e) when (e is ServerErrorException or IOException)
         {
@@ -104,7 +104,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
         TcpClient socket = new() { NoDelay = true };
         await socket.ConnectAsync(IPAddress.Loopback, _target.Port, cancellation);
         var stream = socket.GetStream();
-        (await SimpleQueryClient.LogInAsync(stream, SettingsFor(database), cancellation)).Release();
+        (await SimpleQueryClient.LogInAsync(stream, CreateSettings(database), cancellation)).Detach();
         return stream;
     }
 
@@ -112,24 +112,24 @@ internal sealed class GrowthPooler : IAsyncDisposable
     /// Measures the maximum latency of a client that queries in a loop, and returns the best of several rounds. A delay
     /// caused by dcp occurs in every round, but one caused by background load does not.
     /// </summary>
-    internal static Task<double> LongestWaitAsync(
+    internal static Task<double> MeasureMaxWaitAsync(
         SimpleQueryClient client,
-        Func<Task> meanwhileAsync,
+        Func<Task> backgroundAsync,
         CancellationToken cancellation
-    ) => BestTime.OfAsync(Rounds, async () =>
+    ) => BestTime.MeasureBestAsync(Rounds, async () =>
         {
-            double longest = 0;
-            var meanwhile = meanwhileAsync();
-            while (!meanwhile.IsCompleted)
+            double maxWait = 0;
+            var background = backgroundAsync();
+            while (!background.IsCompleted)
             {
-                var took = await BestTime.MeasureAsync(() => client.QueryAsync("select 1", cancellation));
-                longest = Math.Max(longest, took);
+                var elapsed = await BestTime.MeasureOnceAsync(() => client.QueryAsync("select 1", cancellation));
+                maxWait = Math.Max(maxWait, elapsed);
             }
 
-            await meanwhile;
-            return longest;
+            await background;
+            return maxWait;
         });
 
-    private SimpleQuerySettings SettingsFor(string database) =>
+    private SimpleQuerySettings CreateSettings(string database) =>
         new(new IPEndPoint(IPAddress.Loopback, _target.Port), _user, database, Password: null, "dcp bench");
 }

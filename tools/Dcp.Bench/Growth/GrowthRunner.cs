@@ -19,25 +19,27 @@ internal sealed class GrowthRunner(GrowthOptions options, BenchRun run)
             new ConfigCase(100 / part),
             new PipelineCase(postgres, Pipeline.Queries, 1000 / part),
             new PipelineCase(postgres, Pipeline.Parses, 1000 / part),
-            new ImportCase("frontends with a backend each", 100 / part, ImportCase.Proxies),
-            new ImportCase("servers of one listen", 100 / part, ImportCase.Servers),
+            new ImportCase("frontends with a backend each", 100 / part, ImportCase.GenerateProxies),
+            new ImportCase("servers of one listen", 100 / part, ImportCase.GenerateServers),
         ];
         List<GrowthRow> rows = [];
-        foreach (var one in cases)
-            rows.AddRange(await MeasureAsync(one));
+        foreach (var growthCase in cases)
+            rows.AddRange(await MeasureAsync(growthCase));
         return new GrowthReport(run.Started, run.Machine, rows);
     }
 
-    private async Task<IEnumerable<GrowthRow>> MeasureAsync(IGrowthCase one)
+    private async Task<IEnumerable<GrowthRow>> MeasureAsync(IGrowthCase growthCase)
     {
-        List<double[]> found = [];
-        foreach (var size in Factors.Select(factor => one.Size * factor))
+        List<double[]> results = [];
+        foreach (var size in Factors.Select(factor => growthCase.BaseSize * factor))
         {
-            found.Add(await one.MeasureAsync(size, run.Cancellation));
-            foreach (var (what, figure) in one.Figures.Zip(found[^1]))
-                run.Report($"{what}, {size:N0}: {figure:0.#} ms");
+            results.Add(await growthCase.MeasureAsync(size, run.Cancellation));
+            foreach (var (metric, metricIndex) in growthCase.MetricNames.Zip(results[^1]))
+                run.Report($"{metric}, {size:N0}: {metricIndex:0.#} ms");
         }
 
-        return one.Figures.Select((what, i) => new GrowthRow(what, one.Size, [.. found.Select(figures => figures[i])]));
+        return growthCase.MetricNames.Select(
+            (metric, i) => new GrowthRow(metric, growthCase.BaseSize, [.. results.Select(values => values[i])])
+        );
     }
 }

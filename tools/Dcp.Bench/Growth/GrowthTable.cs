@@ -17,13 +17,13 @@ internal static class GrowthTable
             table.AddColumn(new TableColumn(heading).RightAligned().NoWrap());
         foreach (var row in report.Rows)
         {
-            var figures = row.Milliseconds.Select(figure =>
-                figure.ToString(figure < 100 ? "0.0" : "N0", CultureInfo.InvariantCulture)
+            var values = row.Milliseconds.Select(value =>
+                value.ToString(value < 100 ? "0.0" : "N0", CultureInfo.InvariantCulture)
             );
             table.AddRow([
                 Markup.Escape(row.What),
                 row.Size.ToString("N0", CultureInfo.InvariantCulture),
-                .. figures,
+                .. values,
                 row.Exponent?.ToString("0.0", CultureInfo.InvariantCulture) ?? "-",
             ]);
         }

@@ -4,12 +4,12 @@ namespace Dcp.Bench.Growth;
 internal interface IGrowthCase
 {
     /// <summary>Names of the metrics, which are all in milliseconds.</summary>
-    IReadOnlyList<string> Figures { get; }
+    IReadOnlyList<string> MetricNames { get; }
 
     /// <summary>The smallest size.</summary>
-    int Size { get; }
+    int BaseSize { get; }
 
-    /// <summary>Returns one value for each of <see cref="Figures"/>.</summary>
+    /// <summary>Returns one value for each of <see cref="MetricNames"/>.</summary>
     /// <exception cref="BenchException">The measurement failed.</exception>
     Task<double[]> MeasureAsync(int size, CancellationToken cancellation);
 }

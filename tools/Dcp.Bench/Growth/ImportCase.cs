@@ -4,15 +4,15 @@ using System.Text;
 namespace Dcp.Bench.Growth;
 
 /// <summary>Times <c>dcp import</c> of an haproxy.cfg.</summary>
-/// <param name="what">Names the items that the file has many of.</param>
-/// <param name="make">Generates a file with the given number of items.</param>
-internal sealed class ImportCase(string what, int size, Func<int, string> make) : IGrowthCase
+/// <param name="itemName">Names the items that the file has many of.</param>
+/// <param name="generate">Generates a file with the given number of items.</param>
+internal sealed class ImportCase(string itemName, int size, Func<int, string> generate) : IGrowthCase
 {
-    public IReadOnlyList<string> Figures { get; } = [$"import: {what}"];
+    public IReadOnlyList<string> MetricNames { get; } = [$"import: {itemName}"];
 
-    public int Size => size;
+    public int BaseSize => size;
 
-    internal static string Proxies(int count)
+    internal static string GenerateProxies(int count)
     {
         StringBuilder text = new("defaults\n  mode tcp\n");
         for (var i = 0; i < count; i++)
@@ -23,7 +23,7 @@ internal sealed class ImportCase(string what, int size, Func<int, string> make) 
         return text.ToString();
     }
 
-    internal static string Servers(int count)
+    internal static string GenerateServers(int count)
     {
         StringBuilder text = new("defaults\n  mode tcp\nlisten all\n  bind 127.0.0.1:1024\n");
         for (var i = 0; i < count; i++)
@@ -35,10 +35,10 @@ internal sealed class ImportCase(string what, int size, Func<int, string> make) 
     {
         BenchProgram program = new(
             "dcp",
-            OwnProgram.Version,
-            [OwnProgram.Word, "import", "{directory}/haproxy.cfg"],
-            ("haproxy.cfg", make(size))
+            DcpExecutable.Version,
+            [DcpExecutable.Placeholder, "import", "{directory}/haproxy.cfg"],
+            ("haproxy.cfg", generate(size))
         );
-        return [await BestTime.OfCommandAsync(program, cancellation)];
+        return [await BestTime.MeasureCommandAsync(program, cancellation)];
     }
 }

@@ -19,11 +19,11 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
 {
     private int _pipelines;
 
-    private readonly string _what = kind == Pipeline.Queries ? "pipeline of queries" : "pipeline of Parse";
+    private readonly string _label = kind == Pipeline.Queries ? "pipeline of queries" : "pipeline of Parse";
 
-    public IReadOnlyList<string> Figures => [$"{_what}: CPU", $"{_what}: longest wait of another"];
+    public IReadOnlyList<string> MetricNames => [$"{_label}: CPU", $"{_label}: longest wait of another"];
 
-    public int Size => size;
+    public int BaseSize => size;
 
     /// <summary>
     /// Shorter pipelines are sent more often, so that the totals are similar and large enough for the kernel's CPU
@@ -35,21 +35,21 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
         using var other = await pooler.ConnectAsync("app", cancellation);
         await other.QueryAsync("select 1", cancellation);
         await SendAsync(pooler, 1, cancellation);
-        var times = Size * GrowthRunner.Factors[^1] / size;
+        var repeats = BaseSize * GrowthRunner.Factors[^1] / size;
         double cpu = 0;
-        for (var i = 0; i < times; i++)
+        for (var i = 0; i < repeats; i++)
         {
             var before = pooler.CpuMs;
             await SendAsync(pooler, size, cancellation);
             cpu += pooler.CpuMs - before;
         }
 
-        var wait = await GrowthPooler.LongestWaitAsync(
+        var wait = await GrowthPooler.MeasureMaxWaitAsync(
             other,
             () => Task.Run(() => SendAsync(pooler, size, cancellation), cancellation),
             cancellation
         );
-        return [cpu / times, wait];
+        return [cpu / repeats, wait];
     }
 
     private async Task SendAsync(GrowthPooler pooler, int size, CancellationToken cancellation)
@@ -74,29 +74,29 @@ internal sealed class PipelineCase(ScratchPostgres postgres, Pipeline kind, int 
     }
 
     /// <summary>Reads until the given number of ReadyForQuery messages has arrived.</summary>
-    private static async Task ReadAsync(Stream stream, int ends, CancellationToken cancellation)
+    private static async Task ReadAsync(Stream stream, int readyCount, CancellationToken cancellation)
     {
         var buffer = new byte[64 * 1024];
-        var kept = 0;
+        var buffered = 0;
         MessageScanner scanner = new(int.MaxValue);
-        while (ends > 0)
+        while (readyCount > 0)
         {
-            var read = await stream.ReadAsync(buffer.AsMemory(kept), cancellation);
+            var read = await stream.ReadAsync(buffer.AsMemory(buffered), cancellation);
             if (read == 0)
                 throw new BenchException("dcp closed the connection during a pipeline");
-            kept += read;
-            var at = 0;
-            while (scanner.TryWhole(buffer.AsSpan(at, kept - at), out var length))
+            buffered += read;
+            var offset = 0;
+            while (scanner.TryReadComplete(buffer.AsSpan(offset, buffered - offset), out var length))
             {
                 if (scanner.Type == (byte)BackendCode.ErrorResponse)
                     throw new BenchException("a pipeline failed");
                 if (scanner.Type == (byte)BackendCode.ReadyForQuery)
-                    ends--;
-                at += length;
+                    readyCount--;
+                offset += length;
             }
 
-            buffer.AsSpan(at, kept - at).CopyTo(buffer);
-            kept -= at;
+            buffer.AsSpan(offset, buffered - offset).CopyTo(buffer);
+            buffered -= offset;
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed record IdleSeries(
     IReadOnlyList<double> ClientBytes
 )
 {
-    internal static IdleSeries Of(string target, IReadOnlyList<IdleSample> samples) =>
+    internal static IdleSeries From(string target, IReadOnlyList<IdleSample> samples) =>
         new(
             target,
             samples[0].Version,

@@ -6,7 +6,7 @@ namespace Dcp.Bench.Idle;
 internal sealed class IdleRunner(BenchOptions options, BenchRun run)
 {
     /// <summary>Gives the pooler time to free the memory used by the logins, if it ever does.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
 
     private readonly ProcFiles _proc = new();
 
@@ -26,28 +26,28 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
             clients,
             options.Tls,
             options.Rounds,
-            [.. options.Targets.Zip(samples, IdleSeries.Of)]
+            [.. options.Targets.Zip(samples, IdleSeries.From)]
         );
     }
 
     private async Task<IdleSample?> MeasureAsync(string name, int count)
     {
-        await using var peers = await BenchPeers.StartAsync(options with { Targets = [name] }, run.Cancellation);
+        await using var peers = await BenchEnvironment.StartAsync(options with { Targets = [name] }, run.Cancellation);
         var target = peers.Targets[0];
 
         // The first client triggers the creation of the pool and other one-time allocations.
         await using var first = await OpenAsync(1);
-        await Task.Delay(Rest, run.Cancellation);
-        var empty = Memory(target);
+        await Task.Delay(SettleTime, run.Cancellation);
+        var empty = ReadMemory(target);
         await using var clients = await OpenAsync(count);
-        await Task.Delay(Rest, run.Cancellation);
-        return new IdleSample(target.Version, target.StartMs ?? 0, empty, (Memory(target) - empty) / count);
+        await Task.Delay(SettleTime, run.Cancellation);
+        return new IdleSample(target.Version, target.StartMs ?? 0, empty, (ReadMemory(target) - empty) / count);
 
         Task<BenchClients> OpenAsync(int number) =>
             BenchClients.OpenAsync(peers.Postgres, target.Port, number, options.Tls, run.Cancellation);
     }
 
-    private double Memory(BenchTarget target) =>
+    private double ReadMemory(BenchTarget target) =>
         _proc.ProportionalMemory(target.Pid!.Value)
         ?? throw new BenchException($"could not read the memory usage of {target.Name}");
 }

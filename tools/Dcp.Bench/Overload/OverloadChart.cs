@@ -50,7 +50,7 @@ internal static class OverloadChart
     private static void DrawPanel(StringBuilder svg, OverloadReport report, OverloadResult[] results)
     {
         var (options, capacity) = (report.Options, report.Capacity);
-        var most = Math.Max(capacity * 1.1, results.Max(result => result.Useful.Max()));
+        var maxValue = Math.Max(capacity * 1.1, results.Max(result => result.Useful.Max()));
         var (from, to) = (X(OverloadOptions.Before), X(options.End));
         Add(svg, $"<rect x='{from:0.#}' y='{Top}' width='{to - from:0.#}' height='{Bottom - Top}' fill='#f1f3f6'/>");
         Add(
@@ -80,7 +80,7 @@ internal static class OverloadChart
 
         double X(double second) => Left + ((Right - Left) * second / options.Length);
 
-        double Y(double value) => Bottom - ((Bottom - Top) * value / most);
+        double Y(double value) => Bottom - ((Bottom - Top) * value / maxValue);
     }
 
     private static void Add(StringBuilder svg, FormattableString element) =>

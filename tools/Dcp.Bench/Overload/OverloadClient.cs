@@ -14,7 +14,7 @@ internal sealed class OverloadClient
 {
     private readonly Connection _connection;
     private readonly Signal _signal;
-    private byte[] _key = [];
+    private byte[] _cancelKey = [];
     private bool _hasFailed;
 
     private OverloadClient(Connection connection)
@@ -33,59 +33,59 @@ internal sealed class OverloadClient
         Reactor reactor,
         EndPoint pooler,
         IReadOnlyList<KeyValuePair<string, string>> login,
-        long until
+        long expiresAt
     )
     {
-        if (await ConnectAsync(reactor, pooler, until) is not { } client)
+        if (await ConnectAsync(reactor, pooler, expiresAt) is not { } client)
             return null;
         FrontendMessages.WriteStartupMessage(client._connection, StartupCode.Protocol30, [.. login]);
-        if (await client.AnswerAsync(until) == true)
+        if (await client.ReadResponseAsync(expiresAt) == true)
             return client;
         client.Close();
         return null;
     }
 
     /// <summary>Returns true on success, false on an error or disconnect, and null on timeout.</summary>
-    internal Task<bool?> QueryAsync(string sql, long until)
+    internal Task<bool?> QueryAsync(string sql, long expiresAt)
     {
         _hasFailed = false;
         FrontendMessages.WriteQuery(_connection, sql);
-        return AnswerAsync(until);
+        return ReadResponseAsync(expiresAt);
     }
 
     /// <summary>
     /// Cancels the way drivers do: waits for the cancel connection to close, then for the statement's response. Returns
     /// false if none arrives.
     /// </summary>
-    internal async Task<bool> CancelAsync(EndPoint pooler, long until)
+    internal async Task<bool> CancelAsync(EndPoint pooler, long expiresAt)
     {
-        if (await ConnectAsync(_signal.Reactor, pooler, until) is not { } request)
+        if (await ConnectAsync(_signal.Reactor, pooler, expiresAt) is not { } request)
             return false;
-        var process = BinaryPrimitives.ReadInt32BigEndian(_key);
-        FrontendMessages.WriteCancelRequest(request._connection, process, _key.AsSpan(sizeof(int)));
-        await request.AnswerAsync(until);
+        var process = BinaryPrimitives.ReadInt32BigEndian(_cancelKey);
+        FrontendMessages.WriteCancelRequest(request._connection, process, _cancelKey.AsSpan(sizeof(int)));
+        await request.ReadResponseAsync(expiresAt);
         request.Close();
-        return await AnswerAsync(until) is not null;
+        return await ReadResponseAsync(expiresAt) is not null;
     }
 
     internal void Close() => _connection.Close();
 
-    private static async Task<OverloadClient?> ConnectAsync(Reactor reactor, EndPoint pooler, long until)
+    private static async Task<OverloadClient?> ConnectAsync(Reactor reactor, EndPoint pooler, long expiresAt)
     {
-        var limit = reactor.Elapsed(reactor.Now, Math.Max(until, reactor.Now)) + TimeSpan.FromMilliseconds(1);
+        var limit = reactor.Elapsed(reactor.Now, Math.Max(expiresAt, reactor.Now)) + TimeSpan.FromMilliseconds(1);
         var result = await reactor.ConnectAsync(pooler, SocketSettings.Default, limit);
         return result.Connection is { } connection ? new OverloadClient(connection) : null;
     }
 
-    private async Task<bool?> AnswerAsync(long until)
+    private async Task<bool?> ReadResponseAsync(long expiresAt)
     {
         _connection.Flush();
-        using Deadline deadline = new(_signal, _signal.Reactor.Elapsed(_signal.Reactor.Now, until));
-        while (!ReadsReady())
+        using Deadline deadline = new(_signal, _signal.Reactor.Elapsed(_signal.Reactor.Now, expiresAt));
+        while (!ReadUntilReady())
         {
             if (!_connection.IsAlive)
                 return false;
-            if (deadline.IsOver)
+            if (deadline.IsExpired)
                 return null;
             await _signal.WaitAsync();
         }
@@ -94,7 +94,7 @@ internal sealed class OverloadClient
     }
 
     /// <summary>Consumes the complete messages received so far. Returns true at ReadyForQuery.</summary>
-    private bool ReadsReady()
+    private bool ReadUntilReady()
     {
         while (_connection.Input is { Length: >= MessageScanner.HeaderSize } input)
         {
@@ -104,7 +104,7 @@ internal sealed class OverloadClient
             var code = (BackendCode)input[0];
             _hasFailed |= code == BackendCode.ErrorResponse;
             if (code == BackendCode.BackendKeyData)
-                _key = input[MessageScanner.HeaderSize..length].ToArray();
+                _cancelKey = input[MessageScanner.HeaderSize..length].ToArray();
             if (code == BackendCode.ReadyForQuery)
                 IsInTransaction = input[length - 1] != (byte)TransactionStatus.Idle;
             _connection.Consume(length);

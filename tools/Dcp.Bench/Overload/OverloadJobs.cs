@@ -17,26 +17,26 @@ internal sealed class OverloadJobs(
 )
 {
     /// <summary>The load before and after the overload, as a multiple of capacity.</summary>
-    private const double Normal = 0.5;
+    private const double NormalLoad = 0.5;
 
     /// <summary>Seconds between attempts.</summary>
-    private const double Pause = 0.05;
+    private const double RetryDelay = 0.05;
 
     /// <summary>Seconds allowed for a cancel request and the response, before the client disconnects.</summary>
-    private const double CancelLimit = 2;
+    private const double CancelTimeout = 2;
 
     private readonly Stack<OverloadClient> _idle = new();
-    private readonly int[] _useful = new int[options.Length];
-    private readonly List<double> _lateness = [];
+    private readonly int[] _goodput = new int[options.Length];
+    private readonly List<double> _lags = [];
     private long _start;
 
     /// <summary>Goodput for each second: responses that arrived before the client timed out.</summary>
-    internal IReadOnlyList<int> Useful => _useful;
+    internal IReadOnlyList<int> Goodput => _goodput;
 
     /// <summary>The time of the last failed attempt, in seconds from the start.</summary>
     internal double LastFailure { get; private set; }
 
-    internal double LatenessMs => _lateness.Order().ElementAtOrDefault(_lateness.Count * 99 / 100) * 1000;
+    internal double LagMs => _lags.Order().ElementAtOrDefault(_lags.Count * 99 / 100) * 1000;
 
     private double Now => reactor.Clock.GetElapsedTime(_start).TotalSeconds;
 
@@ -45,9 +45,9 @@ internal sealed class OverloadJobs(
     internal async Task RunAsync(int load, CancellationToken cancellation)
     {
         // The first login waits for the pooler's first server connection, which is not measured.
-        var patience = reactor.ToTicks(TimeSpan.FromMinutes(1));
+        var timeout = reactor.ToTicks(TimeSpan.FromMinutes(1));
         _idle.Push(
-            await OverloadClient.LogInAsync(reactor, pooler, login, reactor.Now + patience)
+            await OverloadClient.LogInAsync(reactor, pooler, login, reactor.Now + timeout)
                 ?? throw new BenchException("the first client could not log in to the pooler")
         );
         List<Task> jobs = [];
@@ -56,10 +56,12 @@ internal sealed class OverloadJobs(
         for (var due = 0.0; due < options.Length && !cancellation.IsCancellationRequested; )
         {
             if (due > Now)
-                await PassAsync(due - Now);
-            _lateness.Add(Math.Max(0, Now - due));
-            jobs.Add(RunAsync(kind.Patience[random.Next(kind.Patience.Length)], random.NextDouble() < kind.Cancelling));
-            var rate = OverloadCase.Capacity * (due >= OverloadOptions.Before && due < options.End ? load : Normal);
+                await DelayAsync(due - Now);
+            _lags.Add(Math.Max(0, Now - due));
+            jobs.Add(
+                RunAsync(kind.Timeouts[random.Next(kind.Timeouts.Length)], random.NextDouble() < kind.CancelFraction)
+            );
+            var rate = OverloadCase.Capacity * (due >= OverloadOptions.Before && due < options.End ? load : NormalLoad);
             due -= Math.Log(1 - random.NextDouble()) / rate;
         }
 
@@ -69,55 +71,57 @@ internal sealed class OverloadJobs(
         cancellation.ThrowIfCancellationRequested();
     }
 
-    private async Task RunAsync(double patience, bool cancels)
+    private async Task RunAsync(double timeout, bool cancels)
     {
         for (
             var left = options.Attempts;
-            left > 0 && Now < options.Length && !await TryAsync(patience, cancels);
+            left > 0 && Now < options.Length && !await TryRunAsync(timeout, cancels);
             left--
         )
-            await PassAsync(Pause);
+            await DelayAsync(RetryDelay);
     }
 
-    private async Task<bool> TryAsync(double patience, bool cancels)
+    private async Task<bool> TryRunAsync(double timeout, bool cancels)
     {
-        var until = After(patience);
+        var expiresAt = GetDeadline(timeout);
         while (_idle.TryPeek(out var last) && !last.IsAlive)
             _idle.Pop().Close();
-        var client = _idle.TryPop(out var idle) ? idle : await OverloadClient.LogInAsync(reactor, pooler, login, until);
-        bool? answer = client is not null;
-        for (var i = 0; i < kind.Statements.Length && answer == true; i++)
-            answer = await client!.QueryAsync(kind.Statements[i], until);
+        var client = _idle.TryPop(out var idle)
+            ? idle
+            : await OverloadClient.LogInAsync(reactor, pooler, login, expiresAt);
+        bool? result = client is not null;
+        for (var i = 0; i < kind.Statements.Length && result == true; i++)
+            result = await client!.QueryAsync(kind.Statements[i], expiresAt);
 
         var second = Now;
-        if (second < options.Length && answer == true)
-            _useful[(int)second]++;
+        if (second < options.Length && result == true)
+            _goodput[(int)second]++;
         else if (second < options.Length)
             LastFailure = second;
         if (client is not null)
-            await KeepAsync(client, isAnswered: answer is not null, cancels);
-        return answer == true;
+            await RecycleAsync(client, hasResponse: result is not null, cancels);
+        return result == true;
     }
 
     /// <summary>Keeps a connection for the next job if it can be made idle, and closes it otherwise.</summary>
-    private async Task KeepAsync(OverloadClient client, bool isAnswered, bool cancels)
+    private async Task RecycleAsync(OverloadClient client, bool hasResponse, bool cancels)
     {
-        var until = After(CancelLimit);
-        var isIdle = (isAnswered || (cancels && await client.CancelAsync(pooler, until))) && client.IsAlive;
-        if (isIdle && (!client.IsInTransaction || await client.QueryAsync("rollback", until) == true))
+        var expiresAt = GetDeadline(CancelTimeout);
+        var isIdle = (hasResponse || (cancels && await client.CancelAsync(pooler, expiresAt))) && client.IsAlive;
+        if (isIdle && (!client.IsInTransaction || await client.QueryAsync("rollback", expiresAt) == true))
             _idle.Push(client);
         else
             client.Close();
     }
 
     /// <summary>The timestamp the given number of seconds from now, capped at the end of the run.</summary>
-    private long After(double seconds) =>
-        _start + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(Now + seconds, options.Length + Pause)));
+    private long GetDeadline(double seconds) =>
+        _start + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(Now + seconds, options.Length + RetryDelay)));
 
-    private Task PassAsync(double seconds)
+    private Task DelayAsync(double seconds)
     {
-        TaskCompletionSource over = new();
-        reactor.Schedule(TimeSpan.FromSeconds(seconds), over.SetResult);
-        return over.Task;
+        TaskCompletionSource completion = new();
+        reactor.Schedule(TimeSpan.FromSeconds(seconds), completion.SetResult);
+        return completion.Task;
     }
 }

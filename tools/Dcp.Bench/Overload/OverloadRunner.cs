@@ -15,7 +15,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
     /// <summary>With the headroom that every benchmark adds, this makes max_client_conn 5000.</summary>
     private const int Clients = 4000;
 
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
 
     /// <exception cref="BenchException">A pooler is missing or did not start.</exception>
     /// <exception cref="DatabaseUnavailableException">PostgreSQL is missing or did not start.</exception>
@@ -27,7 +27,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             );
         BenchOptions common = new()
         {
-            Pool = OverloadCase.Pool,
+            Pool = OverloadCase.PoolSize,
             Clients = [Clients],
             PgBouncerPath = options.PgBouncerPath,
         };
@@ -44,17 +44,23 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             run.Cancellation
         );
         using var watcher = await SimpleQueryClient.ConnectAsync(
-            new(AddressOf(postgres, postgres.Port), postgres.User, "postgres", postgres.UserPassword, "dcp bench"),
+            new(GetAddress(postgres, postgres.Port), postgres.User, "postgres", postgres.UserPassword, "dcp bench"),
             run.Cancellation
         );
         List<OverloadResult> results = [];
-        foreach (var kind in options.Cases.Select(name => OverloadCase.All.Single(one => one.Name == name)))
+        foreach (var kind in options.Cases.Select(name => OverloadCase.All.Single(item => item.Name == name)))
         {
             foreach (var load in options.Loads)
             {
-                foreach (var program in programs.Where(one => kind.Reactors == 1 || one.Name == BenchOptions.Dcp))
+                foreach (var program in programs.Where(item => kind.Reactors == 1 || item.Name == BenchOptions.Dcp))
                     results.Add(
-                        await MeasureAsync(For(kind, program).For(common, postgres), kind, load, postgres, watcher)
+                        await MeasureAsync(
+                            Configure(kind, program).Configure(common, postgres),
+                            kind,
+                            load,
+                            postgres,
+                            watcher
+                        )
                     );
             }
         }
@@ -62,10 +68,10 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
         return new OverloadReport(run.Started, run.Machine, options, OverloadCase.Capacity, results);
     }
 
-    private static IPEndPoint AddressOf(ScratchPostgres postgres, int port) =>
+    private static IPEndPoint GetAddress(ScratchPostgres postgres, int port) =>
         new(IPAddress.Parse(postgres.Host), port);
 
-    private BenchProgram For(OverloadCase kind, BenchProgram program)
+    private BenchProgram Configure(OverloadCase kind, BenchProgram program)
     {
         if (program.Name != BenchOptions.Dcp)
             return program;
@@ -84,20 +90,20 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
     {
         var where = $"WHERE datname = '{postgres.Database}'";
         var activity = $"SELECT count(*) FROM pg_stat_activity {where} AND backend_type = 'client backend'";
-        var before = await SessionsAsync();
+        var before = await CountSessionsAsync();
         OverloadJobs jobs;
         var busiest = 0L;
-        await using (BenchPrograms programs = new())
+        await using (BenchProcesses programs = new())
         {
             var target = await programs.StartAsync(program, run.Cancellation);
             await using var transport = TransportFactory.Create(new TransportSettings { Reactors = 1 });
             KeyValuePair<string, string>[] login = [new("user", postgres.User), new("database", postgres.Database)];
-            jobs = new(transport.Reactors[0], AddressOf(postgres, target.Port), login, kind, options);
-            TaskCompletionSource<Task> begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            transport.Reactors[0].Post(() => begun.SetResult(jobs.RunAsync(load, run.Cancellation)));
-            var running = await begun.Task;
-            while (await Task.WhenAny(running, Task.Delay(s_look, run.Time, CancellationToken.None)) != running)
-                busiest = Math.Max(busiest, await NumberAsync($"{activity} AND state = 'active'"));
+            jobs = new(transport.Reactors[0], GetAddress(postgres, target.Port), login, kind, options);
+            TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            transport.Reactors[0].Post(() => started.SetResult(jobs.RunAsync(load, run.Cancellation)));
+            var running = await started.Task;
+            while (await Task.WhenAny(running, Task.Delay(s_pollInterval, run.Time, CancellationToken.None)) != running)
+                busiest = Math.Max(busiest, await QueryNumberAsync($"{activity} AND state = 'active'"));
             await running;
         }
 
@@ -107,25 +113,25 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             load,
             program.Name,
             program.Version,
-            jobs.Useful,
-            jobs.Useful.Take(options.End).Skip(OverloadOptions.Before + OverloadOptions.Filling).Average(),
+            jobs.Goodput,
+            jobs.Goodput.Take(options.End).Skip(OverloadOptions.Before + OverloadOptions.Filling).Average(),
             jobs.LastFailure > options.Length - 0.5 ? null : Math.Max(0, jobs.LastFailure - options.End),
-            await SessionsAsync() - before,
+            await CountSessionsAsync() - before,
             (int)busiest,
-            jobs.LatenessMs
+            jobs.LagMs
         );
         run.Report($"{kind.Name}, {load}x capacity: {program.Name}, goodput {result.UsefulRate:0}/s");
         return result;
 
         // A session is only guaranteed to appear in the statistics after it has ended.
-        async Task<long> SessionsAsync()
+        async Task<long> CountSessionsAsync()
         {
-            while (await NumberAsync(activity) > 0)
-                await Task.Delay(s_look / 4, run.Time, run.Cancellation);
-            return await NumberAsync($"SELECT sessions FROM pg_stat_database {where}");
+            while (await QueryNumberAsync(activity) > 0)
+                await Task.Delay(s_pollInterval / 4, run.Time, run.Cancellation);
+            return await QueryNumberAsync($"SELECT sessions FROM pg_stat_database {where}");
         }
 
-        async Task<long> NumberAsync(string sql) =>
+        async Task<long> QueryNumberAsync(string sql) =>
             long.Parse((await watcher.QueryAsync(sql, run.Cancellation)).Rows[0][0]!, CultureInfo.InvariantCulture);
     }
 }

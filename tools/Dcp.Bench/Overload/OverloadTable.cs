@@ -9,7 +9,7 @@ internal static class OverloadTable
     private const string Bars = "▁▂▃▄▅▆▇█";
 
     /// <summary>Schedule lag above which a result may reflect the machine rather than the pooler.</summary>
-    private const double MostLateMs = 100;
+    private const double MaxLagMs = 100;
 
     internal static void Write(IAnsiConsole console, OverloadReport report)
     {
@@ -38,7 +38,7 @@ internal static class OverloadTable
             table.AddRow(
                 result.Case,
                 $"{result.Load}x",
-                result.Target + (result.LatenessMs > MostLateMs ? " *" : ""),
+                result.Target + (result.LatenessMs > MaxLagMs ? " *" : ""),
                 result.UsefulRate.ToString("0", CultureInfo.InvariantCulture),
                 $"{result.UsefulRate * 100 / report.Capacity:0} %",
                 result.Recovery is { } seconds ? $"{seconds:0.0} s" : "not yet",
@@ -53,9 +53,9 @@ internal static class OverloadTable
         console.Write(table);
         console.WriteLine("recovery: time from the end of the overload to the last failed attempt");
         console.WriteLine("opened: server connections opened. at once: peak concurrent statements");
-        if (report.Results.Any(result => result.LatenessMs > MostLateMs))
+        if (report.Results.Any(result => result.LatenessMs > MaxLagMs))
             console.WriteLine(
-                $"* The machine was too busy: more than 1 % of the jobs started over {MostLateMs:0} ms late."
+                $"* The machine was too busy: more than 1 % of the jobs started over {MaxLagMs:0} ms late."
             );
     }
 }

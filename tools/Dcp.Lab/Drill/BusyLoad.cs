@@ -1,4 +1,4 @@
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab.Drill;
 
@@ -20,11 +20,11 @@ internal sealed class BusyLoad : IAsyncDisposable
     }
 
     /// <summary>Starts one process per core in each host.</summary>
-    internal static async Task<BusyLoad> StartInAsync(LabHosts hosts)
+    internal static async Task<BusyLoad> StartInHostsAsync(LabHosts hosts)
     {
         BusyLoad load = new();
         foreach (var host in hosts.Nodes)
-            await load.AddAsync(hosts.Lab, Environment.ProcessorCount, host.Inside);
+            await load.AddAsync(hosts.Lab, Environment.ProcessorCount, host.WrapCommand);
         return load;
     }
 
@@ -36,7 +36,11 @@ internal sealed class BusyLoad : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private async Task AddAsync(LabDirectory lab, int count, Func<IReadOnlyList<string>, IReadOnlyList<string>> place)
+    private async Task AddAsync(
+        LabDirectory lab,
+        int count,
+        Func<IReadOnlyList<string>, IReadOnlyList<string>> wrapCommand
+    )
     {
         try
         {
@@ -45,7 +49,7 @@ internal sealed class BusyLoad : IAsyncDisposable
                     await LabProcesses.StartAsync(
                         lab,
                         $"{lab.Root}/load.log",
-                        place(["sh", "-c", "while :; do :; done"])
+                        wrapCommand(["sh", "-c", "while :; do :; done"])
                     )
                 );
         }

@@ -13,9 +13,9 @@ internal sealed class ConnectProbe(TimeProvider clock)
     private static readonly IPEndPoint s_address = new(LabPlan.Vip, LabPlan.PoolerPort);
 
     private readonly Lock _gate = new();
-    private TimeSpan _patience = DrillPlan.DefaultPatience;
+    private TimeSpan _timeout = DrillPlan.DefaultConnectTimeout;
     private long _lastSuccess;
-    private long _longestGap;
+    private long _maxGap;
 
     /// <summary>Counted since <see cref="Begin"/>.</summary>
     internal int Successes { get; private set; }
@@ -34,25 +34,25 @@ internal sealed class ConnectProbe(TimeProvider clock)
     }
 
     /// <summary>The longest gap between two successes, or since the last one.</summary>
-    internal TimeSpan LongestGap
+    internal TimeSpan MaxGap
     {
         get
         {
             lock (_gate)
             {
-                var open = _lastSuccess == 0 ? 0 : clock.GetTimestamp() - _lastSuccess;
-                return clock.GetElapsedTime(0, Math.Max(_longestGap, open));
+                var currentGap = _lastSuccess == 0 ? 0 : clock.GetTimestamp() - _lastSuccess;
+                return clock.GetElapsedTime(0, Math.Max(_maxGap, currentGap));
             }
         }
     }
 
-    /// <param name="patience">The timeout for each attempt.</param>
-    internal void Begin(TimeSpan patience)
+    /// <param name="timeout">The timeout for each attempt.</param>
+    internal void Begin(TimeSpan timeout)
     {
         lock (_gate)
         {
-            _patience = patience;
-            _longestGap = 0;
+            _timeout = timeout;
+            _maxGap = 0;
             Successes = Failures = 0;
             LastError = null;
         }
@@ -62,15 +62,15 @@ internal sealed class ConnectProbe(TimeProvider clock)
     {
         using PeriodicTimer timer = new(s_interval, clock);
         while (await timer.WaitForNextTickAsync(cancellation))
-            _ = TryAsync();
+            _ = TryConnectAsync();
     }
 
-    private async Task TryAsync()
+    private async Task TryConnectAsync()
     {
-        TimeSpan patience;
+        TimeSpan timeout;
         lock (_gate)
-            patience = _patience;
-        using CancellationTokenSource limit = new(patience, clock);
+            timeout = _timeout;
+        using CancellationTokenSource limit = new(timeout, clock);
         string? error = null;
         try
         {
@@ -97,7 +97,7 @@ internal sealed class ConnectProbe(TimeProvider clock)
 
             var now = clock.GetTimestamp();
             if (_lastSuccess != 0)
-                _longestGap = Math.Max(_longestGap, now - _lastSuccess);
+                _maxGap = Math.Max(_maxGap, now - _lastSuccess);
             _lastSuccess = Math.Max(_lastSuccess, now);
             Successes++;
         }

@@ -20,7 +20,7 @@ internal static class DrillFaultNames
 
     internal static IReadOnlyList<string> All { get; } = [.. s_names.Values];
 
-    internal static string NameOf(DrillFault fault) => s_names[fault];
+    internal static string GetName(DrillFault fault) => s_names[fault];
 
     /// <exception cref="ClusterInputException">No fault has that name.</exception>
     internal static DrillFault Parse(string name) =>

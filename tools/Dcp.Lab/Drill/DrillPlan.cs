@@ -3,7 +3,7 @@ namespace Dcp.Lab.Drill;
 /// <summary>Options of a drill.</summary>
 internal sealed record DrillPlan
 {
-    internal static readonly TimeSpan DefaultPatience = TimeSpan.FromMilliseconds(200);
+    internal static readonly TimeSpan DefaultConnectTimeout = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The faults to inject in rotation, until <see cref="Total"/> is reached.</summary>
     public required IReadOnlyList<DrillFault> Faults { get; init; }
@@ -11,7 +11,7 @@ internal sealed record DrillPlan
     public required int Total { get; init; }
 
     /// <summary>The timeout for a client's connection attempt.</summary>
-    public TimeSpan Patience { get; init; } = DefaultPatience;
+    public TimeSpan ConnectTimeout { get; init; } = DefaultConnectTimeout;
 
     /// <summary>Number of additional processes that only use CPU time.</summary>
     public int Load { get; init; }

@@ -1,6 +1,6 @@
 using Dcp.Cluster;
 using Dcp.Cluster.Corosync;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab.Drill;
 
@@ -9,46 +9,47 @@ namespace Dcp.Lab.Drill;
 /// be stable before and after each fault. Times are reported but not checked, because they depend on the machine's
 /// load.
 /// </summary>
-internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvider clock)
+internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvider clock)
 {
-    private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan s_recovery = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan s_restartLimit = TimeSpan.FromMinutes(4);
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_mortal = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_recoveryTimeout = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan s_restartTimeout = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_minSuccessAge = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_failoverClientTimeout = TimeSpan.FromSeconds(5);
 
     // A switchover loses nothing, so a client that timed out early would only hide the outcome of its transaction.
-    private static readonly TimeSpan s_unhurried = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_switchoverClientTimeout = TimeSpan.FromSeconds(60);
 
     private readonly LabFaults _faults = new(hosts);
     private readonly List<DrillRound> _rounds = [];
-    private TimeSpan _patience = DrillPlan.DefaultPatience;
+    private TimeSpan _connectTimeout = DrillPlan.DefaultConnectTimeout;
     private int _load;
 
     /// <summary>The completed rounds.</summary>
-    internal DrillReport Report => new(hosts.Info.Nodes, hosts.Info.TokenMs, _load, DrillSummary.Of(_rounds), _rounds);
+    internal DrillReport Report =>
+        new(hosts.Info.Nodes, hosts.Info.TokenMs, _load, DrillSummary.From(_rounds), _rounds);
 
     /// <summary>
     /// The time during which fencing is refused. It is longer than failure detection takes, so an unsafe failover would
     /// happen within it.
     /// </summary>
-    private TimeSpan Refusal =>
-        CorosyncTiming.For(hosts.Info.Nodes, hosts.Info.TokenMs).Detection + TimeSpan.FromSeconds(8);
+    private TimeSpan FencingRefusalTime =>
+        CorosyncTiming.For(hosts.Info.Nodes, hosts.Info.TokenMs).DetectionTime + TimeSpan.FromSeconds(8);
 
     /// <summary>Maximum age of a success that still proves the outage is over.</summary>
-    private TimeSpan Recent => TimeSpan.FromTicks(Math.Max(s_shortest.Ticks, _patience.Ticks));
+    private TimeSpan MaxSuccessAge => TimeSpan.FromTicks(Math.Max(s_minSuccessAge.Ticks, _connectTimeout.Ticks));
 
     internal async Task RunAsync(DrillPlan plan, CancellationToken cancellation)
     {
         _load = plan.Load;
         await using var probe = await ProbeClient.StartAsync(hosts);
         await using var busy = await BusyLoad.StartAsync(hosts.Lab, plan.Load);
-        _patience = plan.Patience;
+        _connectTimeout = plan.ConnectTimeout;
         for (var i = 0; i < plan.Total; i++)
         {
             var round = await RunRoundAsync(probe, plan.Faults[i % plan.Faults.Count], cancellation);
-            say(
+            log(
                 $"{round.Fault} on {round.Host}: {round.OutageMs:0} ms, {round.TransactionsFailed} transactions failed{string.Concat(round.Violations.Select(text => $"; VIOLATION: {text}"))}"
             );
             _rounds.Add(round);
@@ -59,26 +60,26 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
 
     private async Task<DrillRound> RunRoundAsync(ProbeClient probe, DrillFault fault, CancellationToken cancellation)
     {
-        await hosts.SettleAsync(s_settle, cancellation);
-        var host = hosts.Holders()[0];
-        var patience = IsPlanned(fault) ? s_unhurried : s_mortal;
-        await probe.BeginAsync(_patience, patience);
+        await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
+        var host = hosts.GetVipHolders()[0];
+        var timeout = IsPlanned(fault) ? s_switchoverClientTimeout : s_failoverClientTimeout;
+        await probe.BeginAsync(_connectTimeout, timeout);
         await WaitForSuccessAsync(probe, cancellation);
         var fencedBefore = FenceEvent.Read(hosts.Lab).Count;
-        await probe.BeginAsync(_patience, patience);
+        await probe.BeginAsync(_connectTimeout, timeout);
         List<string> violations = [];
         List<string> failures = [];
         if (fault == DrillFault.FencingRefused)
-            await RefuseAsync(probe, host, violations, cancellation);
+            await IsolateUnfencedAsync(probe, host, violations, cancellation);
         else
-            await TryAsync(() => InflictAsync(fault, host, cancellation), failures);
-        var isServed = await TryAsync(() => WaitForSuccessAsync(probe, cancellation), failures);
-        var seen = await probe.ReportAsync();
+            await TryStepAsync(() => InjectAsync(fault, host, cancellation), failures);
+        var isServed = await TryStepAsync(() => WaitForSuccessAsync(probe, cancellation), failures);
+        var observed = await probe.ReportAsync();
         if (fault is DrillFault.DatabaseUnreachable)
-            await LabFaults.HealAsync(host);
-        var isMended =
-            (isServed && await TryAsync(() => hosts.SettleAsync(s_settle, cancellation), failures))
-            || await TryAsync(() => MendAsync(host, cancellation), failures);
+            await LabFaults.RepairAsync(host);
+        var isRecovered =
+            (isServed && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures))
+            || await TryStepAsync(() => RepairAsync(host, cancellation), failures);
         await WaitForCommitAsync(probe, cancellation);
 
         var end = await probe.CountAsync();
@@ -86,12 +87,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
         [
             .. FenceEvent.Read(hosts.Lab).Skip(fencedBefore).Where(fencing => fencing.Done),
         ];
-        Judge(fault, host, seen, end, fencings, violations);
+        CheckGuarantees(fault, host, observed, end, fencings, violations);
         return new DrillRound
         {
-            Fault = DrillFaultNames.NameOf(fault),
+            Fault = DrillFaultNames.GetName(fault),
             Host = host.Name,
-            OutageMs = seen.LongestGapMs,
+            OutageMs = observed.LongestGapMs,
             Committed = end.Committed,
             TransactionsFailed = end.TransactionsFailed,
             Restarted = end.Restarted,
@@ -100,12 +101,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
             Fencings = fencings.Count,
             // List causes before their consequences.
             Violations = [.. violations, .. failures],
-            IsMended = isMended,
+            IsMended = isRecovered,
         };
     }
 
     /// <summary>Returns false if the step fails. The failure is recorded, and the drill continues.</summary>
-    private static async Task<bool> TryAsync(Func<Task> step, List<string> failures)
+    private static async Task<bool> TryStepAsync(Func<Task> step, List<string> failures)
     {
         try
         {
@@ -120,17 +121,17 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     }
 
     /// <summary>Does the fence agent's job when the cluster cannot recover from the fault by itself.</summary>
-    private async Task MendAsync(LabHost host, CancellationToken cancellation)
+    private async Task RepairAsync(LabHost host, CancellationToken cancellation)
     {
-        say($"the cluster did not recover; power-cycling {host.Name} without the fence agent");
+        log($"the cluster did not recover; power-cycling {host.Name} without the fence agent");
         await host.PowerOffAsync();
-        foreach (var other in hosts.Nodes.Where(other => other.Name != host.Name && other.Init is not null))
+        foreach (var other in hosts.Nodes.Where(other => other.Name != host.Name && other.InitPid is not null))
             await other.RunAsync(["stonith_admin", "--confirm", host.Name], cancellation: cancellation);
         await host.BootAsync();
-        await hosts.SettleAsync(s_settle, cancellation);
+        await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
     }
 
-    private async Task InflictAsync(DrillFault fault, LabHost host, CancellationToken cancellation)
+    private async Task InjectAsync(DrillFault fault, LabHost host, CancellationToken cancellation)
     {
         switch (fault)
         {
@@ -139,12 +140,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
                 break;
             case DrillFault.DcpRestarted:
                 var restart = await host.RunAsync(
-                    [.. OwnCommand.Words, "cluster", "restart"],
-                    s_restartLimit,
+                    [.. SelfCommand.Arguments, "cluster", "restart"],
+                    s_restartTimeout,
                     cancellation
                 );
                 if (!restart.Ok)
-                    throw new ClusterException(restart.Complaint);
+                    throw new ClusterException(restart.ErrorMessage);
                 break;
             case DrillFault.DcpKilled:
                 await LabFaults.KillAsync(host, "dcp");
@@ -166,7 +167,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
                 break;
             default:
                 throw new InvalidOperationException(
-                    $"{DrillFaultNames.NameOf(fault)} cannot be injected by this method"
+                    $"{DrillFaultNames.GetName(fault)} cannot be injected by this method"
                 );
         }
     }
@@ -174,36 +175,36 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     /// <summary>
     /// Isolates a host that cannot be fenced. The VIP must not fail over, because this host may still hold it.
     /// </summary>
-    private async Task RefuseAsync(
+    private async Task IsolateUnfencedAsync(
         ProbeClient probe,
         LabHost host,
         List<string> violations,
         CancellationToken cancellation
     )
     {
-        await File.WriteAllTextAsync(hosts.Lab.RefuseFencing, "", cancellation);
+        await File.WriteAllTextAsync(hosts.Lab.RefuseFencingFile, "", cancellation);
         try
         {
             await LabFaults.CutAsync(host, "link");
-            await Task.Delay(Refusal, clock, cancellation);
+            await Task.Delay(FencingRefusalTime, clock, cancellation);
             var report = await probe.ReportAsync();
             if (report.TakenOverAt != 0)
                 violations.Add("the VIP failed over although fencing was refused");
-            if (hosts.Holders().Any(holder => holder.Name != host.Name))
+            if (hosts.GetVipHolders().Any(holder => holder.Name != host.Name))
                 violations.Add("another host brought up the VIP although fencing was refused");
         }
         finally
         {
-            File.Delete(hosts.Lab.RefuseFencing);
+            File.Delete(hosts.Lab.RefuseFencingFile);
         }
     }
 
     private static bool IsPlanned(DrillFault fault) => fault is DrillFault.Move or DrillFault.DcpRestarted;
 
-    private static void Judge(
+    private static void CheckGuarantees(
         DrillFault fault,
         LabHost host,
-        ProbeReport seen,
+        ProbeReport observed,
         ProbeReport end,
         IReadOnlyList<FenceEvent> fencings,
         List<string> violations
@@ -226,12 +227,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
             var first = fencings.FirstOrDefault(fencing => fencing.Host == host.Name);
             if (first is null)
                 violations.Add(
-                    seen.TakenOverAt != 0
+                    observed.TakenOverAt != 0
                         ? $"the VIP failed over although {host.Name} was not powered off: the fence agent falsely "
                             + "reported success"
                         : $"{host.Name} was not fenced: the fence agent fails, so the VIP cannot fail over"
                 );
-            else if (seen.TakenOverAt != 0 && seen.TakenOverAt < first.At)
+            else if (observed.TakenOverAt != 0 && observed.TakenOverAt < first.At)
                 violations.Add("the VIP failed over before the host was fenced");
         }
         else
@@ -246,10 +247,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     /// <summary>A client that is connected to a frozen host notices nothing until its own timeout expires.</summary>
     private async Task WaitForCommitAsync(ProbeClient probe, CancellationToken cancellation)
     {
-        for (var began = clock.GetTimestamp(); (await probe.ReportAsync()).Committed == 0; )
+        for (var startedAt = clock.GetTimestamp(); (await probe.ReportAsync()).Committed == 0; )
         {
-            await Task.Delay(s_poll, clock, cancellation);
-            if (clock.GetElapsedTime(began) > s_recovery)
+            await Task.Delay(s_pollInterval, clock, cancellation);
+            if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
                 return;
         }
     }
@@ -260,21 +261,22 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> say, TimeProvid
     /// </summary>
     private async Task WaitForSuccessAsync(ProbeClient probe, CancellationToken cancellation)
     {
-        var steady = Recent * 2;
-        var began = clock.GetTimestamp();
-        for (var since = began; ; )
+        var steady = MaxSuccessAge * 2;
+        var startedAt = clock.GetTimestamp();
+        for (var since = startedAt; ; )
         {
-            await Task.Delay(s_poll, clock, cancellation);
+            await Task.Delay(s_pollInterval, clock, cancellation);
             var report = await probe.ReportAsync();
-            var isRecent = report.LastSuccess != 0 && clock.GetElapsedTime(report.LastSuccess, report.Now) < Recent;
+            var isRecent =
+                report.LastSuccess != 0 && clock.GetElapsedTime(report.LastSuccess, report.Now) < MaxSuccessAge;
             // Use the report's timestamp, because an outage may have begun since then.
             if (!isRecent)
                 since = report.Now;
             else if (clock.GetElapsedTime(since, report.Now) >= steady)
                 return;
-            if (clock.GetElapsedTime(began) > s_recovery)
+            if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
                 throw new ClusterException(
-                    $"clients got no service for {s_recovery.TotalSeconds} s: {report.LastError}"
+                    $"clients got no service for {s_recoveryTimeout.TotalSeconds} s: {report.LastError}"
                 );
         }
     }

@@ -15,11 +15,11 @@ internal sealed record DrillSummary(
     int Violations
 )
 {
-    internal static IReadOnlyList<DrillSummary> Of(IEnumerable<DrillRound> rounds) =>
+    internal static IReadOnlyList<DrillSummary> From(IEnumerable<DrillRound> rounds) =>
         [
             .. from round in rounds
             group round by round.Fault into all
-            let outage = Figure.OfAll([.. all.Select(round => round.OutageMs)])!.Value
+            let outage = RoundStats.FromValues([.. all.Select(round => round.OutageMs)])!.Value
             select new DrillSummary(
                 all.Key,
                 all.Count(),

@@ -1,28 +1,28 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Dcp.Cluster;
-using Dcp.Cluster.Tools;
+using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab.Drill;
 
 /// <summary>Controls the drill's clients, which run as one process in the client host.</summary>
 internal sealed class ProbeClient : IAsyncDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly Process _process;
-    private readonly LineDialogue _dialogue;
+    private readonly LineRpcClient _rpc;
 
     private ProbeClient(Process process)
     {
         _process = process;
-        _dialogue = new(process.StandardInput, process.StandardOutput, s_limit, TimeProvider.System, greetings: 1);
+        _rpc = new(process.StandardInput, process.StandardOutput, s_timeout, TimeProvider.System, greetingLines: 1);
     }
 
     /// <exception cref="ClusterException">The probe does not start.</exception>
     internal static async Task<ProbeClient> StartAsync(LabHosts hosts)
     {
-        var command = hosts.Client.Inside([.. OwnCommand.Words, "lab", "probe"]);
+        var command = hosts.Client.WrapCommand([.. SelfCommand.Arguments, "lab", "probe"]);
         ProcessStartInfo info = new(command[0], command.Skip(1))
         {
             RedirectStandardInput = true,
@@ -30,7 +30,7 @@ internal sealed class ProbeClient : IAsyncDisposable
         };
 
         // Mark the process, so that 'down' terminates it too.
-        info.Environment[LabDirectory.Marker] = hosts.Lab.Name;
+        info.Environment[LabDirectory.MarkerVariable] = hosts.Lab.Name;
         ProbeClient client = new(Process.Start(info)!);
         try
         {
@@ -45,22 +45,22 @@ internal sealed class ProbeClient : IAsyncDisposable
     }
 
     /// <summary>Starts a new measurement.</summary>
-    /// <param name="connect">The timeout for a client's connection attempt.</param>
-    /// <param name="transaction">The timeout for a transaction.</param>
-    internal Task<ProbeReport> BeginAsync(TimeSpan connect, TimeSpan transaction) =>
-        AskAsync($"begin {connect.TotalMilliseconds:0} {transaction.TotalMilliseconds:0}");
+    /// <param name="connectTimeout">The timeout for a client's connection attempt.</param>
+    /// <param name="transactionTimeout">The timeout for a transaction.</param>
+    internal Task<ProbeReport> BeginAsync(TimeSpan connectTimeout, TimeSpan transactionTimeout) =>
+        RequestAsync($"begin {connectTimeout.TotalMilliseconds:0} {transactionTimeout.TotalMilliseconds:0}");
 
-    internal Task<ProbeReport> ReportAsync() => AskAsync("report");
+    internal Task<ProbeReport> ReportAsync() => RequestAsync("report");
 
     /// <summary>Returns a report that includes the number of lost rows.</summary>
-    internal Task<ProbeReport> CountAsync() => AskAsync("count");
+    internal Task<ProbeReport> CountAsync() => RequestAsync("count");
 
     public async ValueTask DisposeAsync()
     {
         try
         {
             _process.StandardInput.Close();
-            await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(s_limit);
+            await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(s_timeout);
         }
         catch (TimeoutException)
         {
@@ -70,6 +70,6 @@ internal sealed class ProbeClient : IAsyncDisposable
         _process.Dispose();
     }
 
-    private async Task<ProbeReport> AskAsync(string request) =>
-        JsonSerializer.Deserialize(await _dialogue.AskAsync(request), ProbeReportJson.Default.ProbeReport)!;
+    private async Task<ProbeReport> RequestAsync(string request) =>
+        JsonSerializer.Deserialize(await _rpc.RequestAsync(request), ProbeReportJson.Default.ProbeReport)!;
 }

@@ -12,23 +12,30 @@ internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProv
 {
     private readonly ConnectProbe _connects = new(clock);
     private readonly TransactionProbe _transactions = new(clock);
-    private readonly AddressWatch _watch = new(clock);
+    private readonly VipMonitor _vipMonitor = new(clock);
 
     internal async Task RunAsync()
     {
         using CancellationTokenSource end = new();
         await TransactionProbe.PrepareAsync(end.Token);
-        Task[] work = [_connects.RunAsync(end.Token), _transactions.RunAsync(end.Token), _watch.RunAsync(end.Token)];
+        Task[] work =
+        [
+            _connects.RunAsync(end.Token),
+            _transactions.RunAsync(end.Token),
+            _vipMonitor.RunAsync(end.Token),
+        ];
         await output.WriteLineAsync("ready");
         await output.FlushAsync();
         while (await input.ReadLineAsync() is { } line)
         {
             if (work.FirstOrDefault(task => task.IsFaulted) is { } failed)
                 await failed;
-            if (line.Split(' ') is ["begin", var connect, var transaction])
-                Begin(Milliseconds(connect), Milliseconds(transaction));
+            if (line.Split(' ') is ["begin", var connectTimeout, var transactionTimeout])
+                Begin(ParseMilliseconds(connectTimeout), ParseMilliseconds(transactionTimeout));
             var lost = line == "count" ? await _transactions.CountLostAsync(end.Token) : null;
-            await output.WriteLineAsync(JsonSerializer.Serialize(Report(lost), ProbeReportJson.Default.ProbeReport));
+            await output.WriteLineAsync(
+                JsonSerializer.Serialize(CreateReport(lost), ProbeReportJson.Default.ProbeReport)
+            );
             await output.FlushAsync();
         }
 
@@ -36,26 +43,26 @@ internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProv
         await Task.WhenAll(work).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Begin(TimeSpan connect, TimeSpan transaction)
+    private void Begin(TimeSpan connectTimeout, TimeSpan transactionTimeout)
     {
-        _connects.Begin(connect);
-        _transactions.Begin(transaction);
-        _watch.Begin();
+        _connects.Begin(connectTimeout);
+        _transactions.Begin(transactionTimeout);
+        _vipMonitor.Begin();
     }
 
-    private static TimeSpan Milliseconds(string text) =>
+    private static TimeSpan ParseMilliseconds(string text) =>
         TimeSpan.FromMilliseconds(int.Parse(text, CultureInfo.InvariantCulture));
 
-    private ProbeReport Report(int? lost) =>
+    private ProbeReport CreateReport(int? lost) =>
         new()
         {
             Now = clock.GetTimestamp(),
             LastSuccess = _connects.LastSuccess,
             Successes = _connects.Successes,
             Failures = _connects.Failures,
-            LongestGapMs = _connects.LongestGap.TotalMilliseconds,
-            TakenOverAt = _watch.TakenOverAt,
-            DoubleAnswers = _watch.DoubleAnswers,
+            LongestGapMs = _connects.MaxGap.TotalMilliseconds,
+            TakenOverAt = _vipMonitor.TakenOverAt,
+            DoubleAnswers = _vipMonitor.DuplicateReplies,
             Committed = _transactions.Committed,
             TransactionsFailed = _transactions.Failed,
             TransactionsInDoubt = _transactions.InDoubt,

@@ -5,72 +5,75 @@ namespace Dcp.Lab.Drill;
 /// <summary>
 /// Runs CPU load in every host for a while. A busy host has not failed, so any fencing or failover is a false positive.
 /// </summary>
-internal sealed class SoakRunner(LabHosts hosts, Action<string> say, TimeProvider clock)
+internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvider clock)
 {
-    private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
 
     // A client that timed out because of the load would be counted as a failure.
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan s_tell = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_clientTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_logInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs the soak test. If it is interrupted, the report covers the time until then.</summary>
     internal async Task<SoakReport> RunAsync(TimeSpan length, CancellationToken cancellation)
     {
-        await hosts.SettleAsync(s_settle, cancellation);
-        var holder = hosts.Holders()[0].Name;
+        await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
+        var holder = hosts.GetVipHolders()[0].Name;
         var fencedBefore = FenceEvent.Read(hosts.Lab).Count;
         await using var probe = await ProbeClient.StartAsync(hosts);
-        await probe.BeginAsync(s_patience, s_patience);
+        await probe.BeginAsync(s_clientTimeout, s_clientTimeout);
         var moves = 0;
         int burners;
-        TimeSpan took;
-        await using (var busy = await BusyLoad.StartInAsync(hosts))
+        TimeSpan elapsed;
+        await using (var busy = await BusyLoad.StartInHostsAsync(hosts))
         {
             burners = busy.Count;
-            var told = clock.GetTimestamp();
-            var began = told;
-            while ((took = clock.GetElapsedTime(began)) < length && !cancellation.IsCancellationRequested)
+            var loggedAt = clock.GetTimestamp();
+            var startedAt = loggedAt;
+            while ((elapsed = clock.GetElapsedTime(startedAt)) < length && !cancellation.IsCancellationRequested)
             {
-                await Task.Delay(s_look, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (hosts.Holders() is [var now] && now.Name != holder)
+                await Task.Delay(s_pollInterval, clock, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (hosts.GetVipHolders() is [var now] && now.Name != holder)
                 {
                     moves++;
                     holder = now.Name;
                 }
 
-                if (clock.GetElapsedTime(told) < s_tell)
+                if (clock.GetElapsedTime(loggedAt) < s_logInterval)
                     continue;
-                told = clock.GetTimestamp();
-                say($"{took.TotalMinutes:0} minutes, {Fencings(fencedBefore).Count} fencing actions, {moves} moves");
+                loggedAt = clock.GetTimestamp();
+                log(
+                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencedBefore).Count} fencing actions, {moves} moves"
+                );
             }
         }
 
-        var trouble = await FindTroubleAsync(cancellation);
+        var problem = await FindProblemAsync(cancellation);
         var end = await probe.CountAsync();
         return new SoakReport
         {
             Nodes = hosts.Nodes.Count,
             TokenMs = hosts.Info.TokenMs,
-            Minutes = Math.Min(took.TotalMinutes, length.TotalMinutes),
+            Minutes = Math.Min(elapsed.TotalMinutes, length.TotalMinutes),
             Burners = burners,
             Cores = Environment.ProcessorCount,
-            Fenced = [.. Fencings(fencedBefore).Select(fencing => fencing.Host)],
+            Fenced = [.. ReadFencings(fencedBefore).Select(fencing => fencing.Host)],
             Moves = moves,
             LongestGapMs = end.LongestGapMs,
             Committed = end.Committed,
             TransactionsFailed = end.TransactionsFailed,
             RowsLost = end.RowsLost,
-            Trouble = trouble,
+            Trouble = problem,
         };
     }
 
     /// <summary>Waits until the cluster has settled. Returns the reason if it does not.</summary>
-    private async Task<string?> FindTroubleAsync(CancellationToken cancellation)
+    private async Task<string?> FindProblemAsync(CancellationToken cancellation)
     {
         try
         {
-            await hosts.SettleAsync(s_settle, cancellation);
+            await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
             return null;
         }
         catch (ClusterException e)
@@ -83,5 +86,5 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> say, TimeProvide
         }
     }
 
-    private List<FenceEvent> Fencings(int before) => [.. FenceEvent.Read(hosts.Lab).Skip(before)];
+    private List<FenceEvent> ReadFencings(int before) => [.. FenceEvent.Read(hosts.Lab).Skip(before)];
 }

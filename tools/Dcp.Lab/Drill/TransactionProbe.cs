@@ -14,10 +14,10 @@ internal sealed class TransactionProbe(TimeProvider clock)
     private const int Clients = 4;
 
     /// <summary>Shorter than the drill's timeout for the response.</summary>
-    private static readonly TimeSpan s_countLimit = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan s_think = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan s_retry = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_countTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_thinkTime = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly IPEndPoint s_address = new(LabPlan.Vip, LabPlan.PoolerPort);
     private static readonly IPEndPoint s_database = new(LabPlan.DatabaseAddress, LabPlan.DatabasePort);
@@ -27,9 +27,9 @@ internal sealed class TransactionProbe(TimeProvider clock)
 
     // Each run uses its own range of IDs. Recreating the table would block on the locks of transactions whose host was
     // killed.
-    private readonly long _first = clock.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
-    private long _next;
-    private TimeSpan _patience = TimeSpan.FromSeconds(5);
+    private readonly long _firstId = clock.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
+    private long _nextId;
+    private TimeSpan _timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Counted since <see cref="Begin"/>.</summary>
     internal int Failed { get; private set; }
@@ -49,13 +49,13 @@ internal sealed class TransactionProbe(TimeProvider clock)
         }
     }
 
-    /// <param name="patience">The timeout for a transaction's responses. TCP takes many minutes to detect a dead
+    /// <param name="timeout">The timeout for a transaction's responses. TCP takes many minutes to detect a dead
     /// host.</param>
-    internal void Begin(TimeSpan patience)
+    internal void Begin(TimeSpan timeout)
     {
         lock (_gate)
         {
-            _patience = patience;
+            _timeout = timeout;
             _confirmed.Clear();
             Failed = InDoubt = Restarted = 0;
             LastError = null;
@@ -82,16 +82,16 @@ internal sealed class TransactionProbe(TimeProvider clock)
         lock (_gate)
             confirmed = [.. _confirmed];
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(s_countLimit);
+        limit.CancelAfter(s_countTimeout);
         try
         {
             using var client = await SimpleQueryClient.ConnectAsync(
                 new(s_database, LabPlan.User, LabPlan.DatabaseName, null, "dcp"),
                 limit.Token
             );
-            var answer = await client.QueryAsync($"select id from drill where id > {_first}", limit.Token);
-            HashSet<long> there = [.. answer.Rows.Select(row => long.Parse(row[0]!, CultureInfo.InvariantCulture))];
-            return confirmed.Count(id => !there.Contains(id));
+            var result = await client.QueryAsync($"select id from drill where id > {_firstId}", limit.Token);
+            HashSet<long> storedIds = [.. result.Rows.Select(row => long.Parse(row[0]!, CultureInfo.InvariantCulture))];
+            return confirmed.Count(id => !storedIds.Contains(id));
         }
         catch (Exception e) when (IsFailure(e) && !cancellation.IsCancellationRequested)
         {
@@ -107,11 +107,11 @@ internal sealed class TransactionProbe(TimeProvider clock)
             client ??= await ConnectAsync();
             if (client is null)
             {
-                await Task.Delay(s_retry, clock, cancellation);
+                await Task.Delay(s_retryDelay, clock, cancellation);
             }
             else if (await TransactAsync(client))
             {
-                await Task.Delay(s_think, clock, cancellation);
+                await Task.Delay(s_thinkTime, clock, cancellation);
             }
             else
             {
@@ -125,7 +125,7 @@ internal sealed class TransactionProbe(TimeProvider clock)
 
     private async Task<SimpleQueryClient?> ConnectAsync()
     {
-        using CancellationTokenSource limit = new(s_connectLimit, clock);
+        using CancellationTokenSource limit = new(s_connectTimeout, clock);
         try
         {
             return await SimpleQueryClient.ConnectAsync(
@@ -142,11 +142,11 @@ internal sealed class TransactionProbe(TimeProvider clock)
     /// <summary>Returns false if the connection has become unusable.</summary>
     private async Task<bool> TransactAsync(SimpleQueryClient client)
     {
-        TimeSpan patience;
+        TimeSpan timeout;
         lock (_gate)
-            patience = _patience;
-        using CancellationTokenSource limit = new(patience, clock);
-        var id = _first + Interlocked.Increment(ref _next);
+            timeout = _timeout;
+        using CancellationTokenSource limit = new(timeout, clock);
+        var id = _firstId + Interlocked.Increment(ref _nextId);
         var hasBegun = false;
         var hasCommitted = false;
         try

@@ -7,7 +7,7 @@ namespace Dcp.Tools.Bench;
 
 /// <summary>
 /// <c>dcp bench balancer</c>: compares dcp with the distribution's HAProxy, and with HAProxy in front of two
-/// PgBouncers.
+/// PgBouncerSettings.
 /// </summary>
 internal static class BenchBalancerCommand
 {
@@ -17,23 +17,23 @@ internal static class BenchBalancerCommand
             "balancer",
             "Compare dcp with HAProxy: TCP passthrough, connection rate, host failure, and HAProxy with PgBouncer."
         );
-        verb.Numbers("--clients", [16, 200], "pgbench client counts, one series each", (o, v) =>
+        verb.AddNumbers("--clients", [16, 200], "pgbench client counts, one series each", (o, v) =>
             o with
             {
                 Clients = v,
             }
         );
         var parts = BalancerOptions.All;
-        verb.Words("--parts", parts, parts, "What to measure", (o, v) => o with { Parts = v });
-        verb.Number("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
-        verb.Number("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });
-        verb.Number("--pool-size", 16, "Total server connections across all poolers of a stack.", (o, v) =>
+        verb.AddChoices("--parts", parts, parts, "What to measure", (o, v) => o with { Parts = v });
+        verb.AddNumber("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.AddNumber("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });
+        verb.AddNumber("--pool-size", 16, "Total server connections across all poolers of a stack.", (o, v) =>
             o with
             {
                 Pool = v,
             }
         );
-        verb.Number("--scale", 10, "pgbench scale factor (100,000 rows each).", (o, v) => o with { Scale = v });
+        verb.AddNumber("--scale", 10, "pgbench scale factor (100,000 rows each).", (o, v) => o with { Scale = v });
         verb.Add(
             new Option<int>("--haproxy-threads")
             {
@@ -48,7 +48,7 @@ internal static class BenchBalancerCommand
             report =>
             {
                 BalancerTable.Write(AnsiConsole.Console, report);
-                return BenchCommand.ExitCodeOf(report.Passthrough.Concat(report.Front));
+                return BenchCommand.GetExitCode(report.Passthrough.Concat(report.Front));
             }
         );
     }

@@ -19,15 +19,15 @@ internal static class BenchCommand
             "bench",
             "Benchmark dcp against PgBouncer and direct connections. Uses pgbench and a temporary database."
         );
-        AddRuns(verb);
-        AddConnections(verb);
+        AddRunOptions(verb);
+        AddConnectionOptions(verb);
         var command = verb.Create(
             async (options, run) => await new BenchRunner(options, run).RunAsync(),
             BenchJson.Default.BenchReport,
             report =>
             {
                 BenchTable.Write(AnsiConsole.Console, report);
-                return ExitCodeOf(report.Series);
+                return GetExitCode(report.Series);
             }
         );
         command.Subcommands.Add(BenchBalancerCommand.Create());
@@ -39,63 +39,63 @@ internal static class BenchCommand
         return command;
     }
 
-    internal static int ExitCodeOf(IEnumerable<BenchSeries> series) =>
-        series.Any(one => one.Error is not null) ? ExitCode.OutsideFailed : ExitCode.Done;
+    internal static int GetExitCode(IEnumerable<BenchSeries> series) =>
+        series.Any(item => item.Error is not null) ? ExitCode.ExternalFailure : ExitCode.Success;
 
     internal static Option<string?> PgBouncerOption() =>
         new("--pgbouncer") { Description = "PgBouncer binary to use instead of the installed one.", HelpName = "PATH" };
 
-    private static void AddRuns(BenchVerb<BenchOptions> verb)
+    private static void AddRunOptions(BenchVerb<BenchOptions> verb)
     {
-        verb.Numbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
+        verb.AddNumbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
         string[] modes = ["simple", "extended", "prepared"];
-        verb.Words("--mode", ["simple"], modes, "pgbench query modes (ignored by --work habits)", (o, v) =>
+        verb.AddChoices("--mode", ["simple"], modes, "pgbench query modes (ignored by --work habits)", (o, v) =>
             o with
             {
                 Modes = v,
             }
         );
-        string[] targets = [.. s_targets, BenchOptions.DcpByOpenSsl];
-        verb.Words("--targets", s_targets, targets, "What to compare", (o, v) => o with { Targets = v });
-        verb.Number("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
-        verb.Number("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });
-        verb.Number("--pool-size", 16, "Server connections per pooler.", (o, v) => o with { Pool = v });
-        verb.Number("--scale", 10, "pgbench scale factor (100,000 rows each).", (o, v) => o with { Scale = v });
-        verb.Words(
+        string[] targets = [.. s_targets, BenchOptions.DcpWithOpenSsl];
+        verb.AddChoices("--targets", s_targets, targets, "What to compare", (o, v) => o with { Targets = v });
+        verb.AddNumber("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.AddNumber("--seconds", 5, "Duration of each run.", (o, v) => o with { Seconds = v });
+        verb.AddNumber("--pool-size", 16, "Server connections per pooler.", (o, v) => o with { Pool = v });
+        verb.AddNumber("--scale", 10, "pgbench scale factor (100,000 rows each).", (o, v) => o with { Scale = v });
+        verb.AddChoices(
             "--work",
-            [BenchWork.Select],
-            BenchWork.Names,
+            [BenchWorkloads.Select],
+            BenchWorkloads.Names,
             "Transaction types. select is pgbench -S, and rows returns 10 MB. Three types change session state: "
                 + "set (SET and RESET), discard (DISCARD ALL) and function (sets a tenant). "
                 + "login only connects and disconnects. "
                 + "habits selects all types listed after it, which imitate common drivers and frameworks, each in its "
                 + "own query mode. Multiple types produce one table of ratios. Choices",
-            (o, v) => o with { Works = BenchWork.Expand(v) }
+            (o, v) => o with { Works = BenchWorkloads.Expand(v) }
         );
     }
 
-    private static void AddConnections(BenchVerb<BenchOptions> verb)
+    private static void AddConnectionOptions(BenchVerb<BenchOptions> verb)
     {
-        verb.Flag("--connect", "Open a new connection for each transaction, to measure logins.", o =>
+        verb.AddFlag("--connect", "Open a new connection for each transaction, to measure logins.", o =>
             o with
             {
                 Connect = true,
             }
         );
-        verb.Number(
+        verb.AddNumber(
             "--rate",
             null,
             "Start N transactions per second regardless of response times (open loop). Implies --latency.",
             (o, v) => o with { Rate = v, Latency = true }
         );
-        verb.Number(
+        verb.AddNumber(
             "--delay",
             null,
             "Add N milliseconds to each round trip to the database, for all targets.",
             (o, v) => o with { Delay = v }
         );
-        verb.Flag("--tls", "Use TLS between pgbench and the poolers.", o => o with { Tls = true });
-        verb.Flag("--server-tls", "Use TLS between the poolers and the database.", o => o with { ServerTls = true });
+        verb.AddFlag("--tls", "Use TLS between pgbench and the poolers.", o => o with { Tls = true });
+        verb.AddFlag("--server-tls", "Use TLS between the poolers and the database.", o => o with { ServerTls = true });
         verb.Add(PgBouncerOption(), (o, v) => o with { PgBouncerPath = v });
         verb.Add(
             new Option<string[]>("--peer")
@@ -106,7 +106,12 @@ internal static class BenchCommand
             },
             (o, v) => o with { Peers = [.. v.Select(PeerTemplate.Read)] }
         );
-        verb.Word("--auth", ["trust", "scram-sha-256"], "Client authentication method.", (o, v) => o with { Auth = v });
-        verb.Flag("--latency", "Report percentiles by logging each transaction.", o => o with { Latency = true });
+        verb.AddChoice("--auth", ["trust", "scram-sha-256"], "Client authentication method.", (o, v) =>
+            o with
+            {
+                Auth = v,
+            }
+        );
+        verb.AddFlag("--latency", "Report percentiles by logging each transaction.", o => o with { Latency = true });
     }
 }

@@ -16,9 +16,9 @@ internal static class BenchCopyCommand
             "copy",
             "Compare COPY throughput and peak memory for dcp, PgBouncer and direct connections."
         );
-        verb.Number("--clients", 4, "Concurrent clients.", (o, v) => o with { Clients = v });
-        verb.Number("--megabytes", 100, "Megabytes copied per client.", (o, v) => o with { Megabytes = v });
-        verb.Number("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.AddNumber("--clients", 4, "Concurrent clients.", (o, v) => o with { Clients = v });
+        verb.AddNumber("--megabytes", 100, "Megabytes copied per client.", (o, v) => o with { Megabytes = v });
+        verb.AddNumber("--rounds", 5, "Runs per target, in alternating order.", (o, v) => o with { Rounds = v });
         return verb.Create(
             async (options, run) => await new CopyRunner(options, run).RunAsync(),
             BenchJson.Default.CopyReport,
@@ -37,10 +37,10 @@ internal static class BenchCopyCommand
             var samples = series.Samples;
             var pooler = samples[0].CpuMicroseconds is null
                 ? ""
-                : $", CPU {Spread.Of(samples, sample => sample.CpuMicroseconds!.Value).Format("0")} µs per MB"
-                    + $", memory rose by {Spread.Of(samples, sample => sample.PeakBytes!.Value / 1e6).Format("0.0")} MB";
+                : $", CPU {Spread.From(samples, sample => sample.CpuMicroseconds!.Value).Format("0")} µs per MB"
+                    + $", memory rose by {Spread.From(samples, sample => sample.PeakBytes!.Value / 1e6).Format("0.0")} MB";
             Console.WriteLine(
-                $"{series.Direction}: {series.Version}: {Spread.Of(samples, sample => sample.MegabytesPerSecond).Format("0")} MB/s{pooler}"
+                $"{series.Direction}: {series.Version}: {Spread.From(samples, sample => sample.MegabytesPerSecond).Format("0")} MB/s{pooler}"
             );
         }
 
@@ -50,11 +50,11 @@ internal static class BenchCopyCommand
             var pgbouncer = direction.First(series => series.Target == BenchOptions.PgBouncer);
             (CopySample Own, CopySample Other)[] pairs = [.. dcp.Samples.Zip(pgbouncer.Samples)];
             Console.WriteLine(
-                $"dcp / pgbouncer, {direction.Key}: CPU {Spread.Of(pairs, pair => pair.Own.CpuMicroseconds!.Value / pair.Other.CpuMicroseconds!.Value).Format("0.00")}, "
-                    + $"throughput {Spread.Of(pairs, pair => pair.Own.MegabytesPerSecond / pair.Other.MegabytesPerSecond).Format("0.00")}"
+                $"dcp / pgbouncer, {direction.Key}: CPU {Spread.From(pairs, pair => pair.Own.CpuMicroseconds!.Value / pair.Other.CpuMicroseconds!.Value).Format("0.00")}, "
+                    + $"throughput {Spread.From(pairs, pair => pair.Own.MegabytesPerSecond / pair.Other.MegabytesPerSecond).Format("0.00")}"
             );
         }
 
-        return ExitCode.Done;
+        return ExitCode.Success;
     }
 }

@@ -10,7 +10,7 @@ namespace Dcp.Tools.Bench;
 /// </summary>
 internal static class BenchCoresCommand
 {
-    private static readonly int[] s_modelled = [2, 4, 16, 64];
+    private static readonly int[] s_modelledReactors = [2, 4, 16, 64];
 
     internal static Command Create()
     {
@@ -18,25 +18,25 @@ internal static class BenchCoresCommand
             "cores",
             "Measure how one busy pool scales across cores, using an in-memory network."
         );
-        verb.Numbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
-        verb.Numbers("--reactors", [1, 2], "Event loop counts; the first is the baseline", (o, v) =>
+        verb.AddNumbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
+        verb.AddNumbers("--reactors", [1, 2], "Event loop counts; the first is the baseline", (o, v) =>
             o with
             {
                 Reactors = v,
             }
         );
-        verb.Word(
+        verb.AddChoice(
             "--mode",
             CoresRequests.Modes,
             "Query mode: simple (Query), extended (unnamed Parse, Bind, Describe, Execute, Sync) "
                 + "or prepared (Bind, Execute, Sync of a named statement).",
             (o, v) => o with { Mode = v }
         );
-        verb.Number("--pool-size", 16, "Server connections in the pool.", (o, v) => o with { Pool = v });
-        verb.Number("--rounds", 7, "Runs per series, in alternating order.", (o, v) => o with { Rounds = v });
-        verb.Number("--seconds", 2, "Duration of each run.", (o, v) => o with { Seconds = v });
-        verb.Flag("--pin", "Pin each event loop to one CPU.", o => o with { Pinned = true });
-        verb.Flag("--lock", "Also measure how long the pool's lock is held. This adds some overhead.", o =>
+        verb.AddNumber("--pool-size", 16, "Server connections in the pool.", (o, v) => o with { Pool = v });
+        verb.AddNumber("--rounds", 7, "Runs per series, in alternating order.", (o, v) => o with { Rounds = v });
+        verb.AddNumber("--seconds", 2, "Duration of each run.", (o, v) => o with { Seconds = v });
+        verb.AddFlag("--pin", "Pin each event loop to one CPU.", o => o with { Pinned = true });
+        verb.AddFlag("--lock", "Also measure how long the pool's lock is held. This adds some overhead.", o =>
             o with
             {
                 Metered = true,
@@ -52,7 +52,7 @@ internal static class BenchCoresCommand
             },
             (o, v) => o with { Transaction = v }
         );
-        verb.Number(
+        verb.AddNumber(
             "--transactions",
             null,
             "Only run N transactions on one event loop, to count instructions with valgrind --tool=cachegrind.",
@@ -65,7 +65,7 @@ internal static class BenchCoresCommand
     {
         if (options.Transactions is not { } transactions)
             return await new CoresRunner(options, run).RunAsync();
-        await CoresRunner.CountAsync(options, transactions, run.Cancellation);
+        await CoresRunner.RunFixedCountAsync(options, transactions, run.Cancellation);
         Console.WriteLine($"{transactions} transactions");
         return null;
     }
@@ -83,27 +83,29 @@ internal static class BenchCoresCommand
             {
                 Console.WriteLine(
                     $"{series.Clients} clients, {series.Reactors} event loop{(series.Reactors == 1 ? "" : "s")}: "
-                        + $"{Of(series, sample => sample.PerSecond).Format("0")} tx/s, "
-                        + $"{Of(series, Cost).Format("0.000")} us of CPU each, "
-                        + $"{Of(series, sample => sample.BusyCores).Format("0.00")} cores used, "
-                        + $"{Of(series, sample => sample.Moves).Format("0.000")} migrations and "
-                        + $"{Of(series, sample => sample.Allocated).Format("0.0")} bytes per transaction"
+                        + $"{Summarize(series, sample => sample.PerSecond).Format("0")} tx/s, "
+                        + $"{Summarize(series, Cost).Format("0.000")} us of CPU each, "
+                        + $"{Summarize(series, sample => sample.BusyCores).Format("0.00")} cores used, "
+                        + $"{Summarize(series, sample => sample.Moves).Format("0.000")} migrations and "
+                        + $"{Summarize(series, sample => sample.Allocated).Format("0.0")} bytes per transaction"
                 );
                 if (report.Metered)
                 {
                     Console.WriteLine(
-                        $"  lock: acquired {Of(series, sample => sample.Holds).Format("0.00")} times per transaction, "
-                            + $"held {Of(series, sample => sample.HoldMean).Format("0")} ns on average, "
-                            + $"p50 {Of(series, sample => sample.HoldP50).Format("0")}, p99 {Of(series, sample => sample.HoldP99).Format("0")}, "
-                            + $"max {Of(series, sample => sample.HoldMax).Format("0")}; "
-                            + $"contended {Of(series, sample => sample.Contended).Format("0.0000")}"
+                        $"  lock: acquired {Summarize(series, sample => sample.Holds).Format("0.00")} times per transaction, "
+                            + $"held {Summarize(series, sample => sample.HoldMean).Format("0")} ns on average, "
+                            + $"p50 {Summarize(series, sample => sample.HoldP50).Format("0")}, p99 {Summarize(series, sample => sample.HoldP99).Format("0")}, "
+                            + $"max {Summarize(series, sample => sample.HoldMax).Format("0")}; "
+                            + $"contended {Summarize(series, sample => sample.Contended).Format("0.0000")}"
                     );
                 }
 
                 if (series == first)
                     continue;
-                var wall = Spread.Of(series.Samples.Zip(first.Samples, (more, one) => more.PerSecond / one.PerSecond));
-                var work = Spread.Of(
+                var wall = Spread.From(
+                    series.Samples.Zip(first.Samples, (more, one) => more.PerSecond / one.PerSecond)
+                );
+                var work = Spread.From(
                     series.Samples.Zip(first.Samples, (more, one) =>
                         more.PerCpuSecond / one.PerCpuSecond * series.Reactors / first.Reactors
                     )
@@ -117,26 +119,26 @@ internal static class BenchCoresCommand
             }
         }
 
-        return ExitCode.Done;
+        return ExitCode.Success;
     }
 
-    private static void PrintModel(CoresSeries one, CoresSeries two, double? transaction)
+    private static void PrintModel(CoresSeries oneReactor, CoresSeries twoReactors, double? transaction)
     {
-        var work = Of(one, Cost).Median;
-        var hold = Of(two, sample => sample.Holds * sample.HoldMean / 1e3).Median;
-        var shared = Math.Max(0, Of(two, Cost).Median - work);
-        foreach (var whole in (double[])[work, .. transaction is { } given ? [given] : Array.Empty<double>()])
+        var work = Summarize(oneReactor, Cost).Median;
+        var hold = Summarize(twoReactors, sample => sample.Holds * sample.HoldMean / 1e3).Median;
+        var shared = Math.Max(0, Summarize(twoReactors, Cost).Median - work);
+        foreach (var totalCost in (double[])[work, .. transaction is { } cost ? [cost] : Array.Empty<double>()])
         {
-            CoresModel model = new(whole, shared, hold);
+            CoresModel model = new(totalCost, shared, hold);
             Console.WriteLine(
-                $"  model for {whole:0.00} us per transaction ({hold:0.000} us locked, {shared:0.000} us extra if "
-                    + $"shared): {string.Join(", ", s_modelled.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
+                $"  model for {totalCost:0.00} us per transaction ({hold:0.000} us locked, {shared:0.000} us extra if "
+                    + $"shared): {string.Join(", ", s_modelledReactors.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
             );
         }
     }
 
     private static double Cost(CoresSample sample) => 1e6 / sample.PerCpuSecond;
 
-    private static Spread Of(CoresSeries series, Func<CoresSample, double> figure) =>
-        Spread.Of(series.Samples.Select(figure));
+    private static Spread Summarize(CoresSeries series, Func<CoresSample, double> selector) =>
+        Spread.From(series.Samples.Select(selector));
 }

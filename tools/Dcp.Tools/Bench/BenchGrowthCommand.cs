@@ -18,14 +18,14 @@ internal static class BenchGrowthCommand
             "growth",
             "Measure the cost of databases, users, pipelines and imports at 1x, 10x and 100x scale."
         );
-        verb.Flag("--quick", "Use a tenth of each size. Takes about 30 seconds.", o => o with { IsQuick = true });
+        verb.AddFlag("--quick", "Use a tenth of each size. Takes about 30 seconds.", o => o with { IsQuick = true });
         return verb.Create(
             async (options, run) => await new GrowthRunner(options, run).RunAsync(),
             BenchJson.Default.GrowthReport,
             report =>
             {
                 GrowthTable.Write(AnsiConsole.Console, report);
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }

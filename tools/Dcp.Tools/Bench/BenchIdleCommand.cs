@@ -13,12 +13,12 @@ internal static class BenchIdleCommand
     internal static Command Create()
     {
         BenchVerb<BenchOptions> verb = new("idle", "Compare dcp's and PgBouncer's startup time and memory per client.");
-        string[] usual = [BenchOptions.PgBouncer, BenchOptions.Dcp];
-        string[] targets = [.. usual, BenchOptions.DcpByOpenSsl];
-        verb.Words("--targets", usual, targets, "What to compare", (o, v) => o with { Targets = v });
-        verb.Number("--clients", 8000, "Number of idle clients.", (o, v) => o with { Clients = [v] });
-        verb.Number("--rounds", 3, "Runs, each with freshly started poolers.", (o, v) => o with { Rounds = v });
-        verb.Flag("--tls", "Use TLS between the clients and the poolers.", o => o with { Tls = true });
+        string[] defaultTargets = [BenchOptions.PgBouncer, BenchOptions.Dcp];
+        string[] targets = [.. defaultTargets, BenchOptions.DcpWithOpenSsl];
+        verb.AddChoices("--targets", defaultTargets, targets, "What to compare", (o, v) => o with { Targets = v });
+        verb.AddNumber("--clients", 8000, "Number of idle clients.", (o, v) => o with { Clients = [v] });
+        verb.AddNumber("--rounds", 3, "Runs, each with freshly started poolers.", (o, v) => o with { Rounds = v });
+        verb.AddFlag("--tls", "Use TLS between the clients and the poolers.", o => o with { Tls = true });
         return verb.Create(
             async (options, run) => await new IdleRunner(options, run).RunAsync(),
             BenchJson.Default.IdleReport,
@@ -35,12 +35,12 @@ internal static class BenchIdleCommand
         foreach (var series in report.Series)
         {
             Console.WriteLine(
-                $"{series.Version}: first connection after {Spread.Of(series.StartMs).Format("0")} ms, "
-                    + $"{Spread.Of(series.EmptyBytes, bytes => bytes / 1e6).Format("0.0")} MB without clients, "
-                    + $"{Spread.Of(series.ClientBytes, bytes => bytes / 1024).Format("0.00")} KiB per idle client"
+                $"{series.Version}: first connection after {Spread.From(series.StartMs).Format("0")} ms, "
+                    + $"{Spread.From(series.EmptyBytes, bytes => bytes / 1e6).Format("0.0")} MB without clients, "
+                    + $"{Spread.From(series.ClientBytes, bytes => bytes / 1024).Format("0.00")} KiB per idle client"
             );
         }
 
-        return ExitCode.Done;
+        return ExitCode.Success;
     }
 }

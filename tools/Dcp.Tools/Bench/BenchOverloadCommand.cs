@@ -17,18 +17,18 @@ internal static class BenchOverloadCommand
         BenchVerb<OverloadOptions> verb = new("overload", "Compare dcp's and PgBouncer's goodput under overload.");
         string[] targets = [BenchOptions.PgBouncer, BenchOptions.Dcp];
         string[] cases = [.. OverloadCase.All.Select(kind => kind.Name)];
-        verb.Words("--targets", targets, targets, "What to compare", (o, v) => o with { Targets = v });
-        verb.Words("--cases", [cases[0]], [.. cases, "all"], "Client behaviors", (o, v) =>
+        verb.AddChoices("--targets", targets, targets, "What to compare", (o, v) => o with { Targets = v });
+        verb.AddChoices("--cases", [cases[0]], [.. cases, "all"], "Client behaviors", (o, v) =>
             o with
             {
                 Cases = v.Contains("all") ? cases : v,
             }
         );
-        verb.Numbers("--loads", [2, 10], "Load levels, as multiples of capacity", (o, v) => o with { Loads = v });
-        verb.Number("--seconds", 10, "Duration of each overload.", (o, v) => o with { Seconds = v });
-        verb.Number("--after", 8, "Seconds of normal load after the overload.", (o, v) => o with { After = v });
-        verb.Number("--attempts", 3, "Maximum attempts per job.", (o, v) => o with { Attempts = v });
-        verb.Number("--queue-timeout", null, "dcp's queue_timeout, in milliseconds.", (o, v) =>
+        verb.AddNumbers("--loads", [2, 10], "Load levels, as multiples of capacity", (o, v) => o with { Loads = v });
+        verb.AddNumber("--seconds", 10, "Duration of each overload.", (o, v) => o with { Seconds = v });
+        verb.AddNumber("--after", 8, "Seconds of normal load after the overload.", (o, v) => o with { After = v });
+        verb.AddNumber("--attempts", 3, "Maximum attempts per job.", (o, v) => o with { Attempts = v });
+        verb.AddNumber("--queue-timeout", null, "dcp's queue_timeout, in milliseconds.", (o, v) =>
             o with
             {
                 QueueTimeout = v,
@@ -44,7 +44,7 @@ internal static class BenchOverloadCommand
         return verb.Create(MeasureAsync, BenchJson.Default.OverloadReport, report =>
         {
             OverloadTable.Write(AnsiConsole.Console, report);
-            return ExitCode.Done;
+            return ExitCode.Success;
         });
     }
 

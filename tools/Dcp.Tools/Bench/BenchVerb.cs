@@ -17,7 +17,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
 {
     /// <summary>Adds an option that takes a positive integer.</summary>
     /// <param name="value">The default; null for none.</param>
-    internal void Number(string name, int? value, string description, Func<TOptions, int, TOptions> set)
+    internal void AddNumber(string name, int? value, string description, Func<TOptions, int, TOptions> set)
     {
         Option<int?> option = new(name) { Description = description };
         if (value is null)
@@ -33,7 +33,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
     }
 
     /// <summary>Adds an option that takes comma-separated positive integers.</summary>
-    internal void Numbers(string name, int[] value, string description, Func<TOptions, int[], TOptions> set) =>
+    internal void AddNumbers(string name, int[] value, string description, Func<TOptions, int[], TOptions> set) =>
         AddList(
             new Option<int[]>(name) { Description = description, HelpName = "N,N" },
             value,
@@ -46,7 +46,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         );
 
     /// <summary>Adds an option that takes one of the choices. The first is the default.</summary>
-    internal void Word(string name, string[] choices, string description, Func<TOptions, string, TOptions> set)
+    internal void AddChoice(string name, string[] choices, string description, Func<TOptions, string, TOptions> set)
     {
         Option<string> option = new(name) { Description = description, DefaultValueFactory = _ => choices[0] };
         option.AcceptOnlyFromAmong(choices);
@@ -54,7 +54,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
     }
 
     /// <summary>Adds an option that takes a comma-separated list of choices.</summary>
-    internal void Words(
+    internal void AddChoices(
         string name,
         string[] value,
         string[] choices,
@@ -69,11 +69,11 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
 
     /// <summary>Creates the command, which runs the benchmark and prints its report.</summary>
     /// <param name="measureAsync">Returns null if there is nothing to report.</param>
-    /// <param name="show">Prints the report and returns the exit code.</param>
+    /// <param name="print">Prints the report and returns the exit code.</param>
     internal Command Create<TReport>(
         Func<TOptions, BenchRun, Task<TReport?>> measureAsync,
         JsonTypeInfo<TReport> json,
-        Func<TReport, int> show
+        Func<TReport, int> print
     )
         where TReport : class
     {
@@ -81,7 +81,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         AddTo(command);
         ReportFileOption file = new();
         command.Options.Add(file);
-        return command.Runs(
+        return command.WithAction(
             async (parsed, interruption) =>
             {
                 // A pipe has no width, and a table that is cut at 80 columns is useless.
@@ -89,20 +89,20 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
                     AnsiConsole.Console.Profile.Width = 200;
                 BenchRun run = new(TimeProvider.System, Console.Error.WriteLine, interruption.Token);
                 if (await measureAsync(Read(parsed, new TOptions()), run) is not { } report)
-                    return ExitCode.Done;
-                var code = show(report);
+                    return ExitCode.Success;
+                var code = print(report);
                 await file.WriteAsync(parsed, report, json);
                 return code;
             }
         );
     }
 
-    /// <param name="takes">The allowed values, for the error message.</param>
+    /// <param name="expected">The allowed values, for the error message.</param>
     /// <param name="parse">Returns an empty array for an invalid value.</param>
     private void AddList<T>(
         Option<T[]> option,
         T[] value,
-        string takes,
+        string expected,
         Func<string, T[]> parse,
         Func<TOptions, T[], TOptions> set
     )
@@ -116,7 +116,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
             {
                 var parsed = parse(word);
                 if (parsed.Length == 0)
-                    result.AddError($"{option.Name} accepts {takes}, not '{word}'");
+                    result.AddError($"{option.Name} accepts {expected}, not '{word}'");
                 values.AddRange(parsed);
             }
 

@@ -39,7 +39,7 @@ internal static class DemoCommand
             output,
         };
         size.AddTo(command);
-        return command.Runs(
+        return command.WithAction(
             (parsed, interruption) =>
             {
                 var options = size.Read(parsed, parsed.GetRequiredValue(output)) with
@@ -54,8 +54,8 @@ internal static class DemoCommand
 
     private static async Task<int> RunAsync(DemoOptions options, CancellationToken cancellation)
     {
-        DemoProgram.Check(options);
-        var directory = OutputDirectory.Check(options.Out);
+        DemoProgram.Validate(options);
+        var directory = OutputDirectory.Check(options.OutputPath);
         IDemoDisplay display =
             Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Interactive
                 ? new PlainDisplay(Console.Out, TimeProvider.System)
@@ -64,19 +64,20 @@ internal static class DemoCommand
         await display.RunAsync(async () =>
             runs = await new DemoProgram(options, display, TimeProvider.System).RunAsync(cancellation)
         );
-        await Console.Out.WriteLineAsync($"\n{DemoSummary.Format(runs, TextWidth.OfOutput())}\n");
+        await Console.Out.WriteLineAsync($"\n{DemoSummary.Format(runs, TextWidth.GetOutputWidth())}\n");
         var report = directory.Write(runs);
         await Console.Out.WriteLineAsync($"Results and report: {report}");
-        var complaint = runs.Select(run => run.Partial ?? Complaint(run)).FirstOrDefault(one => one is not null);
-        return complaint is null ? ExitCode.Done : throw new OutsideFailedException(complaint);
+        var failure = runs.Select(run => run.Partial ?? DescribeFailure(run))
+            .FirstOrDefault(message => message is not null);
+        return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);
     }
 
     /// <summary>
     /// In a fixed-rate run, late cycles mean that the machine was busy, not that the database failed. They are
     /// reported, but do not fail the demo.
     /// </summary>
-    private static string? Complaint(RunResult run) =>
-        run.Options.GetValueOrDefault("rate", "").Length == 0 && RunFailures.Of(run) is { AreTooMany: true } failures
+    private static string? DescribeFailure(RunResult run) =>
+        run.Options.GetValueOrDefault("rate", "").Length == 0 && RunFailures.From(run) is { AreTooMany: true } failures
             ? failures.ToString()
             : null;
 }

@@ -10,17 +10,20 @@ namespace Dcp.Tools.Demo;
 internal sealed class DemoSizeOptions
 {
     private readonly Option<bool> _quick = new("--quick") { Description = "Use fewer clients and shorter runs." };
-    private readonly Option<int?> _connections = Count("--connections", "Client connections", s => s.Connections);
+    private readonly Option<int?> _connections = CreateCountOption("--connections", "Client connections", s =>
+        s.Connections
+    );
     private readonly Option<int?> _pool = new("--pool-size")
     {
         Description = "Server connections in dcp's pool [default: 4 per core].",
         HelpName = "n",
     };
-    private readonly Option<int?> _workers = Count("--workers", "Worker processes", s => s.Workers);
-    private readonly Option<int?> _rounds = Count("--rounds", "Runs per target", s => s.Rounds);
+    private readonly Option<int?> _workers = CreateCountOption("--workers", "Worker processes", s => s.Workers);
+    private readonly Option<int?> _rounds = CreateCountOption("--rounds", "Runs per target", s => s.Rounds);
     private readonly Option<double?> _duration = new("--duration")
     {
-        Description = $"Seconds per run, from which the other durations are derived{Default(s => $"{s.Seconds}")}.",
+        Description =
+            $"Seconds per run, from which the other durations are derived{DescribeDefault(s => $"{s.Seconds}")}.",
         HelpName = "s",
     };
     private readonly Option<int?> _iterations = new("--iterations")
@@ -30,10 +33,11 @@ internal sealed class DemoSizeOptions
     };
     private readonly Option<string> _steps = new("--steps")
     {
-        Description = $"Client counts for the throughput and latency curves{Default(s => string.Join(',', s.Steps))}.",
+        Description =
+            $"Client counts for the throughput and latency curves{DescribeDefault(s => string.Join(',', s.Steps))}.",
         HelpName = "n,n",
     };
-    private readonly Option<int?> _flights = Count("--flights", "Flights in the database", s => s.Flights);
+    private readonly Option<int?> _flights = CreateCountOption("--flights", "Flights in the database", s => s.Flights);
 
     internal void AddTo(Command command)
     {
@@ -54,19 +58,19 @@ internal sealed class DemoSizeOptions
             PoolSize = parsed.GetValue(_pool) ?? 4 * Environment.ProcessorCount,
             Workers = parsed.GetValue(_workers) ?? size.Workers,
             Rounds = parsed.GetValue(_rounds) ?? size.Rounds,
-            Duration = WorkloadOptions.Seconds(_duration.Name, parsed.GetValue(_duration))
+            Duration = WorkloadOptions.ParseSeconds(_duration.Name, parsed.GetValue(_duration))
                 ?? TimeSpan.FromSeconds(size.Seconds),
             Iterations = parsed.GetValue(_iterations),
-            Steps = parsed.GetValue(_steps) is { } given ? WorkloadOptions.Steps(given) : size.Steps,
+            Steps = parsed.GetValue(_steps) is { } steps ? WorkloadOptions.ParseSteps(steps) : size.Steps,
             Flights = parsed.GetValue(_flights) ?? size.Flights,
-            Out = output,
+            OutputPath = output,
         };
     }
 
-    private static Option<int?> Count(string name, string what, Func<DemoSize, int> value) =>
-        new(name) { Description = $"{what}{Default(size => $"{value(size)}")}.", HelpName = "n" };
+    private static Option<int?> CreateCountOption(string name, string description, Func<DemoSize, int> value) =>
+        new(name) { Description = $"{description}{DescribeDefault(size => $"{value(size)}")}.", HelpName = "n" };
 
-    private static string Default(Func<DemoSize, string> value)
+    private static string DescribeDefault(Func<DemoSize, string> value)
     {
         var (full, quick) = (value(DemoSize.Full), value(DemoSize.Quick));
         return $" [default: {full}{(quick == full ? "" : $", or {quick} with --quick")}]";

@@ -27,46 +27,47 @@ internal static class LabCommand
         )
         {
             s_name,
-            Check(),
+            CreateCheck(),
             LabUpCommand.Create(),
-            Status(),
+            CreateStatus(),
         };
         foreach (var fault in LabFaultCommands.Create())
             command.Add(fault);
-        command.Add(Exec());
+        command.Add(CreateExec());
         command.Add(LabDrillCommand.Create());
         command.Add(LabSoakCommand.Create());
-        command.Add(Down());
-        foreach (var inner in LabInnerCommands.Create())
+        command.Add(CreateDown());
+        foreach (var inner in LabInternalCommands.Create())
             command.Add(inner);
         return command;
     }
 
-    /// <summary>Like <see cref="Verb.Runs"/>, but also passes the lab selected on the command line.</summary>
-    internal static Command Runs(
+    /// <summary>Like <see cref="Verb.WithAction"/>, but also passes the lab selected on the command line.</summary>
+    internal static Command WithHandler(
         this Command command,
-        Func<ParseResult, LabDirectory, CancellationToken, Task<int>> act
+        Func<ParseResult, LabDirectory, CancellationToken, Task<int>> handler
     ) =>
-        command.Runs(
-            (parsed, interruption) => act(parsed, new LabDirectory(parsed.GetRequiredValue(s_name)), interruption.Token)
+        command.WithAction(
+            (parsed, interruption) =>
+                handler(parsed, new LabDirectory(parsed.GetRequiredValue(s_name)), interruption.Token)
         );
 
-    private static Command Check() =>
-        new Command("check", "Check whether this machine meets the requirements for a lab.").Runs(
+    private static Command CreateCheck() =>
+        new Command("check", "Check whether this machine meets the requirements for a lab.").WithAction(
             async (_, _) =>
             {
-                if (await LabRequirements.MissingAsync() is { } missing)
+                if (await LabRequirements.FindMissingAsync() is { } missing)
                     throw new ClusterException(missing);
                 await Console.Out.WriteLineAsync("this machine can run a lab");
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
 
-    private static Command Status()
+    private static Command CreateStatus()
     {
         Option<bool> json = new("--json") { Description = "Print the status as JSON." };
         Command command = new("status", "Show the VIP's host, the quorum, and dcp's state on each host.") { json };
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, _) =>
             {
                 var status = await LabStatus.ReadAsync(new LabHosts(lab));
@@ -75,13 +76,13 @@ internal static class LabCommand
                         ? JsonSerializer.Serialize(status, LabStatusJson.Default.LabStatus) + "\n"
                         : status.ToText()
                 );
-                return status.Trouble is null ? ExitCode.Done : ExitCode.Violation;
+                return status.Trouble is null ? ExitCode.Success : ExitCode.Violation;
             }
         );
     }
 
     /// <summary>Returns the command's exit code.</summary>
-    private static Command Exec()
+    private static Command CreateExec()
     {
         Argument<string> host = new("host") { Description = "ha1, ha2, ..., client or db" };
         Argument<string[]> words = new("command")
@@ -90,12 +91,12 @@ internal static class LabCommand
             Arity = ArgumentArity.OneOrMore,
         };
         Command command = new("exec", "Run a command on a lab host.") { host, words };
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, _) =>
             {
                 var inside = new LabHosts(lab)
                     .Find(parsed.GetRequiredValue(host))
-                    .Inside(parsed.GetRequiredValue(words));
+                    .WrapCommand(parsed.GetRequiredValue(words));
                 using var process = Process.Start(new ProcessStartInfo(inside[0], inside.Skip(1)))!;
                 await process.WaitForExitAsync(CancellationToken.None);
                 return process.ExitCode;
@@ -103,21 +104,21 @@ internal static class LabCommand
         );
     }
 
-    private static Command Down() =>
-        new Command("down", "Stop the lab and remove all its resources.").Runs(
+    private static Command CreateDown() =>
+        new Command("down", "Stop the lab and remove all its resources.").WithHandler(
             async (_, lab, _) =>
             {
                 if (!Environment.IsPrivilegedProcess)
                     throw new ClusterException("this command must be run as root");
                 var existed = lab.Exists;
-                var ended = await LabCleaner.CleanAsync(lab, TimeProvider.System);
-                var leftovers = LabCleaner.Leftovers(lab);
+                var terminated = await LabCleaner.CleanAsync(lab, TimeProvider.System);
+                var leftovers = LabCleaner.FindLeftovers(lab);
                 foreach (var leftover in leftovers)
                     await Console.Error.WriteLineAsync($"could not remove: {leftover}");
                 await Console.Out.WriteLineAsync(
-                    existed || ended > 0 ? $"removed lab {lab.Name}" : $"lab {lab.Name} does not exist"
+                    existed || terminated > 0 ? $"removed lab {lab.Name}" : $"lab {lab.Name} does not exist"
                 );
-                return leftovers.Count == 0 ? ExitCode.Done : ExitCode.Violation;
+                return leftovers.Count == 0 ? ExitCode.Success : ExitCode.Violation;
             }
         );
 }

@@ -25,12 +25,12 @@ internal static class LabDrillCommand
         Description = "Number of CPU-bound processes to run during the drill.",
         DefaultValueFactory = _ => 0,
     };
-    private static readonly Option<int> s_patience = new("--patience")
+    private static readonly Option<int> s_connectTimeout = new("--patience")
     {
         Description =
             "Connect timeout in milliseconds. Raise it on a busy machine, so that slow responses do not count "
             + "as an outage.",
-        DefaultValueFactory = _ => (int)DrillPlan.DefaultPatience.TotalMilliseconds,
+        DefaultValueFactory = _ => (int)DrillPlan.DefaultConnectTimeout.TotalMilliseconds,
     };
 
     private static readonly Option<string[]> s_faults = new("--faults")
@@ -44,10 +44,10 @@ internal static class LabDrillCommand
 
     internal static Command Create()
     {
-        s_rounds.Validators.Add(result => Require(result, "--rounds", 1, 10_000));
-        s_total.Validators.Add(result => Require(result, "--total", 1, 10_000));
-        s_load.Validators.Add(result => Require(result, "--load", 0, 1024));
-        s_patience.Validators.Add(result => Require(result, "--patience", 20, 10_000));
+        s_rounds.Validators.Add(result => RequireRange(result, "--rounds", 1, 10_000));
+        s_total.Validators.Add(result => RequireRange(result, "--total", 1, 10_000));
+        s_load.Validators.Add(result => RequireRange(result, "--load", 0, 1024));
+        s_connectTimeout.Validators.Add(result => RequireRange(result, "--patience", 20, 10_000));
         Command command = new(
             "drill",
             "Inject faults into the host that holds the VIP, and measure the effect on clients."
@@ -57,10 +57,10 @@ internal static class LabDrillCommand
             s_total,
             s_faults,
             s_load,
-            s_patience,
+            s_connectTimeout,
             s_json,
         };
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, cancellation) =>
             {
                 IReadOnlyList<string> names =
@@ -78,7 +78,7 @@ internal static class LabDrillCommand
                 {
                     Faults = faults,
                     Total = parsed.GetValue(s_total) ?? faults.Count * parsed.GetValue(s_rounds),
-                    Patience = TimeSpan.FromMilliseconds(parsed.GetValue(s_patience)),
+                    ConnectTimeout = TimeSpan.FromMilliseconds(parsed.GetValue(s_connectTimeout)),
                     Load = parsed.GetValue(s_load),
                 };
                 try
@@ -95,21 +95,21 @@ internal static class LabDrillCommand
                     }
                 }
 
-                return runner.Report.HasViolations ? ExitCode.Violation : ExitCode.Done;
+                return runner.Report.HasViolations ? ExitCode.Violation : ExitCode.Success;
             }
         );
     }
 
-    private static void Require(OptionResult result, string name, int least, int most)
+    private static void RequireRange(OptionResult result, string name, int min, int max)
     {
         if (
             result.Tokens is [var token]
             && (
                 !int.TryParse(token.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var value)
-                || value < least
-                || value > most
+                || value < min
+                || value > max
             )
         )
-            result.AddError($"{name} must be between {least} and {most}");
+            result.AddError($"{name} must be between {min} and {max}");
     }
 }

@@ -9,14 +9,14 @@ internal static class LabFaultCommands
 {
     internal static IEnumerable<Command> Create()
     {
-        yield return Move();
-        yield return Fault(
+        yield return CreateMove();
+        yield return CreateFault(
             "kill",
             "Simulate a power failure on a host, or kill only its dcp.",
             ["host", "dcp"],
             LabFaults.KillAsync
         );
-        yield return Fault(
+        yield return CreateFault(
             "freeze",
             "Freeze all processes on a host, or only its dcp.",
             ["host", "dcp"],
@@ -26,16 +26,16 @@ internal static class LabFaultCommands
                 return Task.CompletedTask;
             }
         );
-        yield return Fault(
+        yield return CreateFault(
             "cut",
             "Disconnect a host from the network, or only from the database.",
             ["link", "db"],
             LabFaults.CutAsync
         );
-        yield return Fault("heal", "Undo all faults on a host.", null, (host, _) => LabFaults.HealAsync(host));
+        yield return CreateFault("heal", "Undo all faults on a host.", null, (host, _) => LabFaults.RepairAsync(host));
     }
 
-    private static Command Move()
+    private static Command CreateMove()
     {
         Argument<string?> to = new("to")
         {
@@ -43,17 +43,22 @@ internal static class LabFaultCommands
             Arity = ArgumentArity.ZeroOrOne,
         };
         Command command = new("move", "Move the virtual IP address in a planned switchover.") { to };
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, cancellation) =>
             {
                 var target = await new LabFaults(new LabHosts(lab)).MoveAsync(parsed.GetValue(to), cancellation);
                 await Console.Out.WriteLineAsync($"the VIP is on {target}");
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }
 
-    private static Command Fault(string name, string description, string[]? parts, Func<LabHost, string, Task> act)
+    private static Command CreateFault(
+        string name,
+        string description,
+        string[]? parts,
+        Func<LabHost, string, Task> inject
+    )
     {
         Argument<string> host = new("host") { Description = "ha1, ha2, ..." };
         Command command = new(name, description) { host };
@@ -70,14 +75,14 @@ internal static class LabFaultCommands
             command.Add(part);
         }
 
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, _) =>
             {
-                await act(
+                await inject(
                     new LabHosts(lab).FindNode(parsed.GetRequiredValue(host)),
                     part is null ? "" : parsed.GetRequiredValue(part)
                 );
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }

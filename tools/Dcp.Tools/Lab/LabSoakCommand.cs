@@ -27,7 +27,7 @@ internal static class LabSoakCommand
             s_minutes,
             s_json,
         };
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, cancellation) =>
             {
                 SoakRunner runner = new(new LabHosts(lab), Console.Error.WriteLine, TimeProvider.System);
@@ -35,7 +35,7 @@ internal static class LabSoakCommand
                 await Console.Out.WriteAsync(report.ToText());
                 await s_json.WriteAsync(parsed, report, SoakReportJson.Default.SoakReport);
                 cancellation.ThrowIfCancellationRequested();
-                return report.HasViolations ? ExitCode.Violation : ExitCode.Done;
+                return report.HasViolations ? ExitCode.Violation : ExitCode.Success;
             }
         );
     }

@@ -14,7 +14,7 @@ internal static class LabUpCommand
     };
     private static readonly Option<int> s_vips = new("--vips")
     {
-        Description = $"Number of virtual IP addresses: 1 to {LabPlan.MostVips}, spread across the hosts.",
+        Description = $"Number of virtual IP addresses: 1 to {LabPlan.MaxVips}, spread across the hosts.",
         DefaultValueFactory = _ => 1,
     };
     private static readonly Option<bool> s_ipv6 = new("--ipv6") { Description = "Add an IPv6 VIP." };
@@ -40,8 +40,8 @@ internal static class LabUpCommand
         });
         s_vips.Validators.Add(result =>
         {
-            if (result.GetValueOrDefault<int>() is not (>= 1 and <= LabPlan.MostVips))
-                result.AddError($"--vips must be between 1 and {LabPlan.MostVips}");
+            if (result.GetValueOrDefault<int>() is not (>= 1 and <= LabPlan.MaxVips))
+                result.AddError($"--vips must be between 1 and {LabPlan.MaxVips}");
         });
         Command command = new("up", "Create a lab and wait until its virtual IP address responds.")
         {
@@ -51,7 +51,7 @@ internal static class LabUpCommand
             s_token,
             s_install,
         };
-        return command.Runs(
+        return command.WithHandler(
             async (parsed, lab, cancellation) =>
             {
                 if (parsed.GetValue(s_install))
@@ -69,8 +69,8 @@ internal static class LabUpCommand
                 );
                 var hosts = await builder.BuildAsync(cancellation);
                 await Console.Out.WriteAsync((await LabStatus.ReadAsync(hosts)).ToText());
-                await Console.Out.WriteLineAsync($"start to VIP: {builder.StartToAddress.TotalSeconds:0.0} s");
-                return ExitCode.Done;
+                await Console.Out.WriteLineAsync($"start to VIP: {builder.TimeToVip.TotalSeconds:0.0} s");
+                return ExitCode.Success;
             }
         );
     }

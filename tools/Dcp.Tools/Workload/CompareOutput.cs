@@ -15,7 +15,7 @@ namespace Dcp.Tools.Workload;
 /// <param name="directory">Directory for the files; null for none.</param>
 internal sealed class CompareOutput(bool json, string? directory, int rounds) : IComparisonObserver
 {
-    private readonly FileKeeper _files = new();
+    private readonly ResultFileWriter _files = new();
 
     public IProgress<RunProgress>? Begin(string target, int round) => null;
 
@@ -24,25 +24,29 @@ internal sealed class CompareOutput(bool json, string? directory, int rounds) : 
         if (!json)
             Console.Out.WriteLine($"round {run.Round} of {rounds}, {ComparisonText.Describe(run)}");
         if (directory is not null && run.Result is RunResult result)
-            _files.Try(RunResultFile.PathFor(directory, result.RunName), path => RunResultFile.Write(path, result));
+            _files.TryWrite(RunResultFile.GetPath(directory, result.RunName), path =>
+                RunResultFile.Write(path, result)
+            );
     }
 
-    /// <exception cref="OutsideFailedException">A file could not be written. All others were.</exception>
+    /// <exception cref="ExternalFailureException">A file could not be written. All others were.</exception>
     public void Finish(ComparisonResult result)
     {
         Console.Out.Write(
-            json ? ComparisonJson.Format(result) + "\n" : $"\n{ComparisonText.Format(result, TextWidth.OfOutput())}"
+            json
+                ? ComparisonJson.Format(result) + "\n"
+                : $"\n{ComparisonText.Format(result, TextWidth.GetOutputWidth())}"
         );
         if (directory is not null)
         {
-            _files.Try(Path.Combine(directory, "compare.json"), path =>
+            _files.TryWrite(Path.Combine(directory, "compare.json"), path =>
                 File.WriteAllText(path, ComparisonJson.Format(result) + "\n")
             );
-            _files.Try(Path.Combine(directory, "compare.csv"), path =>
+            _files.TryWrite(Path.Combine(directory, "compare.csv"), path =>
                 File.WriteAllText(path, ComparisonCsv.Format(result))
             );
         }
 
-        _files.Complain();
+        _files.ThrowIfFailed();
     }
 }

@@ -23,17 +23,17 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
             DefaultValueFactory = _ => 5,
             HelpName = "s",
         };
-        Add(pause, (o, v) => o with { Pause = WorkloadOptions.Seconds(pause.Name, v)!.Value });
-        Flag("--no-control", "Skip the control runs of the first target, which measure run-to-run variation.", o =>
+        Add(pause, (o, v) => o with { Pause = WorkloadOptions.ParseSeconds(pause.Name, v)!.Value });
+        AddFlag("--no-control", "Skip the control runs of the first target, which measure run-to-run variation.", o =>
             o with
             {
                 HasControl = false,
             }
         );
-        Flag("--init", "Reload the workload's data at its current size before each run.", o =>
+        AddFlag("--init", "Reload the workload's data at its current size before each run.", o =>
             o with
             {
-                IsFresh = true,
+                ReloadsData = true,
             }
         );
     }
@@ -43,18 +43,18 @@ internal sealed class ComparisonRoundOptions : OptionSet<ComparisonOptions>
         ParseResult parsed,
         WorkloadLoadOptions load,
         IReadOnlyList<ComparisonTarget> targets
-    ) => Read(parsed, new ComparisonOptions { Work = SteadyWork(load, parsed), Targets = targets });
+    ) => Read(parsed, new ComparisonOptions { BaseOptions = ReadWithWarmUp(load, parsed), Targets = targets });
 
     /// <summary>
     /// Adds a default warm-up to timed runs, because all clients start on new sessions at once. That phase is reported
     /// separately.
     /// </summary>
-    private static RunOptions SteadyWork(WorkloadLoadOptions load, ParseResult parsed)
+    private static RunOptions ReadWithWarmUp(WorkloadLoadOptions load, ParseResult parsed)
     {
-        var work = load.Read(parsed, uri: "");
-        return work.Duration is null || work.Schedule.Count > 0 || load.SetsWarmUp(parsed)
-            ? work
-            : work with
+        var options = load.Read(parsed, uri: "");
+        return options.Duration is null || options.Schedule.Count > 0 || load.SetsWarmUp(parsed)
+            ? options
+            : options with
             {
                 WarmUp = ComparisonOptions.DefaultWarmUp,
             };

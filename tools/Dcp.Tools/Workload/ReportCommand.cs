@@ -23,15 +23,15 @@ internal static class ReportCommand
         {
             directory,
         };
-        return command.Runs(
+        return command.WithAction(
             async (parsed, _) =>
             {
                 List<string> damaged = [];
                 var console = parsed.InvocationConfiguration;
                 await console.Output.WriteLineAsync(ReportBuilder.Write(parsed.GetRequiredValue(directory), damaged));
-                foreach (var complaint in damaged)
-                    await Verb.ComplainAsync(console.Error, $"skipped: {complaint}", ExitCode.BadInput);
-                return damaged.Count == 0 ? ExitCode.Done : ExitCode.BadInput;
+                foreach (var problem in damaged)
+                    await Verb.ReportErrorAsync(console.Error, $"skipped: {problem}", ExitCode.BadInput);
+                return damaged.Count == 0 ? ExitCode.Success : ExitCode.BadInput;
             }
         );
     }

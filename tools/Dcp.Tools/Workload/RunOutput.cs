@@ -11,13 +11,13 @@ namespace Dcp.Tools.Workload;
 /// written, and the failure is reported at the end.
 /// </summary>
 /// <param name="json">Print only the result, as JSON.</param>
-/// <param name="save">Directory for CSV and summary; null for none.</param>
+/// <param name="saveDirectory">Directory for CSV and summary; null for none.</param>
 /// <param name="output">Directory for the result file; null for none.</param>
-internal sealed class RunOutput(bool json, bool quiet, string? save, string? output)
+internal sealed class RunOutput(bool json, bool quiet, string? saveDirectory, string? output)
     : IProgress<RunProgress>,
         IDisposable
 {
-    private readonly FileKeeper _files = new();
+    private readonly ResultFileWriter _files = new();
     private StreamWriter? _csv;
 
     /// <summary>Prints and stores the table of a completed period.</summary>
@@ -26,31 +26,33 @@ internal sealed class RunOutput(bool json, bool quiet, string? save, string? out
         if (value.Period is not IReadOnlyList<PeriodRow> rows)
             return;
         if (!json && !quiet)
-            Console.Out.WriteLine(PeriodTable.Format(rows, TextWidth.OfTerminal()));
-        if (save is not null && !_files.HasFailed)
-            _files.Try(CsvPath(value.RunName), path => Append(path, rows));
+            Console.Out.WriteLine(PeriodTable.Format(rows, TextWidth.GetTerminalWidth()));
+        if (saveDirectory is not null && !_files.HasFailed)
+            _files.TryWrite(CsvPath(value.RunName), path => Append(path, rows));
     }
 
     /// <summary>Prints and stores the result.</summary>
-    /// <exception cref="OutsideFailedException">A file could not be written. All others were.</exception>
+    /// <exception cref="ExternalFailureException">A file could not be written. All others were.</exception>
     public void Finish(RunResult result)
     {
         var summary = RunText.Format(result);
         Console.Out.Write(
             json ? RunResultFile.Format(result) + "\n"
-            : TextWidth.OfTerminal() is int width ? RunText.Format(result, width)
+            : TextWidth.GetTerminalWidth() is int width ? RunText.Format(result, width)
             : summary
         );
         if (output is not null)
-            _files.Try(RunResultFile.PathFor(output, result.RunName), path => RunResultFile.Write(path, result));
-        if (save is not null)
+            _files.TryWrite(RunResultFile.GetPath(output, result.RunName), path => RunResultFile.Write(path, result));
+        if (saveDirectory is not null)
         {
             if (!_files.HasFailed)
-                _files.Try(CsvPath(result.RunName), path => Append(path, []));
-            _files.Try(Path.Combine(save, result.RunName + ".txt"), path => File.WriteAllText(path, summary));
+                _files.TryWrite(CsvPath(result.RunName), path => Append(path, []));
+            _files.TryWrite(Path.Combine(saveDirectory, result.RunName + ".txt"), path =>
+                File.WriteAllText(path, summary)
+            );
         }
 
-        _files.Complain();
+        _files.ThrowIfFailed();
     }
 
     public void Dispose()
@@ -65,7 +67,7 @@ internal sealed class RunOutput(bool json, bool quiet, string? save, string? out
         }
     }
 
-    private string CsvPath(string runName) => Path.Combine(save!, runName + ".csv");
+    private string CsvPath(string runName) => Path.Combine(saveDirectory!, runName + ".csv");
 
     private void Append(string path, IReadOnlyList<PeriodRow> rows)
     {

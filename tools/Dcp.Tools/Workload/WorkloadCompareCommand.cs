@@ -50,7 +50,7 @@ internal static class WorkloadCompareCommand
         foreach (var option in new Option[] { name, sample, output, json })
             command.Options.Add(option);
 
-        return command.Runs(
+        return command.WithAction(
             (parsed, interruption) =>
             {
                 var compared = ComparisonTarget.Combine(
@@ -62,13 +62,20 @@ internal static class WorkloadCompareCommand
                     Name = parsed.GetValue(name),
                     SampleUri = parsed.GetValue(sample),
                 };
-                CompareOutput places = new(
+                CompareOutput runOutput = new(
                     parsed.GetValue(json),
-                    WorkloadOptions.Directory(parsed.GetValue(output)),
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(output)),
                     options.Rounds
                 );
-                return load.ShowAsync(parsed, metrics =>
-                    RunAsync(options with { Work = options.Work with { Metrics = metrics } }, places, interruption)
+                return load.RunWithMetricsAsync(parsed, metrics =>
+                    RunAsync(
+                        options with
+                        {
+                            BaseOptions = options.BaseOptions with { Metrics = metrics },
+                        },
+                        runOutput,
+                        interruption
+                    )
                 );
             }
         );
@@ -78,8 +85,8 @@ internal static class WorkloadCompareCommand
     {
         var result = await new WorkloadComparison(TimeProvider.System).RunAsync(options, output, interruption.Token);
         output.Finish(result);
-        if (interruption.Happened)
+        if (interruption.IsInterrupted)
             return interruption.ExitCode;
-        return result.Partial is null ? ExitCode.Done : throw new OutsideFailedException(result.Partial);
+        return result.Partial is null ? ExitCode.Success : throw new ExternalFailureException(result.Partial);
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Dcp.Cli;
 using Dcp.Cli.Commands;
-using Dcp.Workload.Filling;
+using Dcp.Workload.DataGeneration;
 
 namespace Dcp.Tools.Workload;
 
@@ -10,7 +10,7 @@ internal static class WorkloadFillCommand
 {
     internal static Command Create()
     {
-        var uri = WorkloadOptions.Uri();
+        var uri = WorkloadOptions.CreateUriOption();
         Option<string> rows = new("--rows")
         {
             Description = "Rows per table. TABLE=N overrides the number for one table.",
@@ -39,7 +39,7 @@ internal static class WorkloadFillCommand
             values,
             seed,
         };
-        return command.Runs(
+        return command.WithAction(
             async (parsed, interruption) =>
             {
                 var options = FillOptions.Parse(
@@ -47,13 +47,13 @@ internal static class WorkloadFillCommand
                     parsed.GetValue(values) ?? [],
                     parsed.GetValue(seed)
                 );
-                await SchemaFill.RunAsync(
+                await SchemaFiller.RunAsync(
                     parsed.GetRequiredValue(uri),
                     options,
                     new ConsoleProgress(),
                     interruption.Token
                 );
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }

@@ -13,7 +13,7 @@ internal static class WorkloadInitCommand
     internal static Command Create()
     {
         Argument<string> name = new("workload") { Description = "Workload name; see 'dcp workload list'." };
-        var uri = WorkloadOptions.Uri();
+        var uri = WorkloadOptions.CreateUriOption();
         Command command = new("init", "Create a workload's tables and data, unless they exist at that size.")
         {
             name,
@@ -31,10 +31,10 @@ internal static class WorkloadInitCommand
         )
         {
             var argument = group.First().Argument;
-            var description = $"{string.Join(", ", group.Select(s => s.Workload))}: {argument.Meaning}";
+            var description = $"{string.Join(", ", group.Select(s => s.Workload))}: {argument.Description}";
             if (argument.IsFlag)
             {
-                Option<bool> flag = new("--" + group.Key) { Description = argument.Meaning };
+                Option<bool> flag = new("--" + group.Key) { Description = argument.Description };
                 command.Options.Add(flag);
                 readers.Add(parsed => (group.Key, parsed.GetValue(flag) ? "true" : null));
             }
@@ -50,14 +50,19 @@ internal static class WorkloadInitCommand
             }
         }
 
-        return command.Runs(
+        return command.WithAction(
             (parsed, interruption) =>
             {
-                var given = readers
+                var arguments = readers
                     .Select(read => read(parsed))
                     .Where(a => a.Value is not null)
                     .ToDictionary(a => a.Name, a => a.Value!);
-                return RunAsync(parsed.GetRequiredValue(name), parsed.GetRequiredValue(uri), given, interruption.Token);
+                return RunAsync(
+                    parsed.GetRequiredValue(name),
+                    parsed.GetRequiredValue(uri),
+                    arguments,
+                    interruption.Token
+                );
             }
         );
     }
@@ -65,14 +70,14 @@ internal static class WorkloadInitCommand
     private static async Task<int> RunAsync(
         string name,
         string uri,
-        Dictionary<string, string> given,
+        Dictionary<string, string> arguments,
         CancellationToken cancellation
     )
     {
         WorkloadSetup setup = new(TimeProvider.System);
         ConsoleProgress progress = new();
-        var took = await setup.RunAsync(name, uri, given, progress, cancellation);
-        await Console.Out.WriteLineAsync($"done in {took.TotalSeconds:F1} s");
-        return ExitCode.Done;
+        var elapsed = await setup.RunAsync(name, uri, arguments, progress, cancellation);
+        await Console.Out.WriteLineAsync($"done in {elapsed.TotalSeconds:F1} s");
+        return ExitCode.Success;
     }
 }

@@ -9,7 +9,7 @@ namespace Dcp.Tools.Workload;
 /// <summary><c>dcp workload list</c>: lists the workloads and their arguments.</summary>
 internal static class WorkloadListCommand
 {
-    private const string Scripts = """
+    private const string ScriptHelp = """
 
         FILE.sql: your own workload, written as pgbench scripts
         a.sql+b.sql: each cycle runs both in order; a.sql@3,b.sql@1: each cycle runs one, chosen by weight
@@ -26,14 +26,14 @@ internal static class WorkloadListCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         Command command = new("list", "List the workloads with their transactions and arguments.") { name };
-        return command.Runs(
+        return command.WithAction(
             async (parsed, _) =>
             {
-                var text = parsed.GetValue(name) is string one
-                    ? Describe(WorkloadRegistry.Find(one))
-                    : string.Join('\n', WorkloadRegistry.All.Select(Describe)) + Scripts;
+                var text = parsed.GetValue(name) is string workloadName
+                    ? Describe(WorkloadRegistry.Find(workloadName))
+                    : string.Join('\n', WorkloadRegistry.All.Select(Describe)) + ScriptHelp;
                 await Console.Out.WriteAsync(text);
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }
@@ -41,10 +41,10 @@ internal static class WorkloadListCommand
     private static string Describe(IWorkload workload) =>
         $"{workload.Name}: {workload.Description}\n"
         + $"transactions: {string.Join(", ", workload.Operations)}\n"
-        + (workload.InitArguments.Count == 0 ? "" : $"\n{Table("Init argument", workload.InitArguments)}")
-        + $"\n{Table("Run argument", workload.Arguments)}";
+        + (workload.InitArguments.Count == 0 ? "" : $"\n{FormatTable("Init argument", workload.InitArguments)}")
+        + $"\n{FormatTable("Run argument", workload.Arguments)}";
 
-    private static string Table(string heading, IReadOnlyList<WorkloadArgument> arguments) =>
+    private static string FormatTable(string heading, IReadOnlyList<WorkloadArgument> arguments) =>
         SimpleTable.Format(
             [
                 new(heading, IsNumber: false),
@@ -52,7 +52,11 @@ internal static class WorkloadListCommand
                 new("Allowed", IsNumber: false),
                 new("Meaning", IsNumber: false),
             ],
-            [.. arguments.Select(a => (IReadOnlyList<string>)[a.Name, a.Default ?? "required", a.Allowed, a.Meaning])],
-            TextWidth.OfTerminal()
+            [
+                .. arguments.Select(a =>
+                    (IReadOnlyList<string>)[a.Name, a.Default ?? "required", a.AllowedValues, a.Description]
+                ),
+            ],
+            TextWidth.GetTerminalWidth()
         );
 }

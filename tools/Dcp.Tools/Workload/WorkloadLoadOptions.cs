@@ -22,41 +22,41 @@ internal sealed class WorkloadLoadOptions
 
     internal WorkloadLoadOptions()
     {
-        Number<int>("--concurrency", "Total number of connections.", (o, v) => o with { Connections = v }, 1, "-c");
-        Number<int>("--workers", "Worker processes.", (o, v) => o with { Workers = v }, 1);
-        Number<long>(
+        AddNumber<int>("--concurrency", "Total number of connections.", (o, v) => o with { Connections = v }, 1, "-c");
+        AddNumber<int>("--workers", "Worker processes.", (o, v) => o with { Workers = v }, 1);
+        AddNumber<long>(
             "--iterations",
             "Total cycles across all connections [default: no limit].",
             (o, v) => o with { Iterations = v },
             alias: "-i"
         );
-        Seconds(
+        AddSeconds(
             "--duration",
             "Stop starting cycles after this many seconds [default: no limit].",
             (o, v) => o with { Duration = v },
             alias: "-d"
         );
-        Number<double>(
+        AddNumber<double>(
             "--rate",
             "Total cycles per second. Latency is measured from the scheduled start [default: no limit].",
             (o, v) => o with { Rate = v }
         );
-        _warmUp = Seconds("--warmup", "Warm-up seconds, excluded from results.", (o, v) => o with { WarmUp = v });
-        Text("--steps", "n,n", "Connection counts to step through instead of -c, such as 64,128,256.", (o, v) =>
+        _warmUp = AddSeconds("--warmup", "Warm-up seconds, excluded from results.", (o, v) => o with { WarmUp = v });
+        AddText("--steps", "n,n", "Connection counts to step through instead of -c, such as 64,128,256.", (o, v) =>
             o with
             {
-                Steps = WorkloadOptions.Steps(v),
+                Steps = WorkloadOptions.ParseSteps(v),
             }
         );
-        Seconds("--step-duration", "Seconds per step, excluding warm-up.", (o, v) => o with { Duration = v });
-        Text(
+        AddSeconds("--step-duration", "Seconds per step, excluding warm-up.", (o, v) => o with { Duration = v });
+        AddText(
             "--schedule",
             "file",
             "File with one load phase per line: connections, rate, ramp seconds, minutes.",
             (o, v) => o with { Schedule = LoadSchedule.Read(v) }
         );
-        AddConnections();
-        AddWork();
+        AddConnectionOptions();
+        AddWorkOptions();
     }
 
     internal void AddTo(Command command)
@@ -67,7 +67,7 @@ internal sealed class WorkloadLoadOptions
     }
 
     /// <summary>Runs an action with a Prometheus endpoint, if one is configured.</summary>
-    internal async Task<int> ShowAsync(ParseResult parsed, Func<MetricsEndpoint?, Task<int>> run)
+    internal async Task<int> RunWithMetricsAsync(ParseResult parsed, Func<MetricsEndpoint?, Task<int>> run)
     {
         if (parsed.GetValue(_port) is not string port)
             return await run(null);
@@ -82,21 +82,21 @@ internal sealed class WorkloadLoadOptions
     /// <summary>True if the command line sets a warm-up, even one of zero.</summary>
     internal bool SetsWarmUp(ParseResult parsed) => parsed.GetResult(_warmUp) is { Implicit: false };
 
-    private void AddConnections()
+    private void AddConnectionOptions()
     {
-        Seconds(
+        AddSeconds(
             "--ramp",
             "Start the connections evenly over this many seconds [default: open all before the first cycle].",
             (o, v) => o with { Ramp = v },
             alias: "-r"
         );
-        Seconds(
+        AddSeconds(
             "--open-limit",
             "Timeout in seconds for opening all connections.",
-            (o, v) => o with { OpenLimit = v },
+            (o, v) => o with { OpenTimeout = v },
             300
         );
-        Seconds(
+        AddSeconds(
             "--conn-duration",
             "Reconnect after this many seconds, with 20 % jitter [default: never].",
             (o, v) => o with { ConnectionLifetime = v },
@@ -104,43 +104,43 @@ internal sealed class WorkloadLoadOptions
         );
     }
 
-    private void AddWork()
+    private void AddWorkOptions()
     {
-        Text("--args", "json", "Workload arguments, as a JSON object or a JSON file.", (o, v) =>
+        AddText("--args", "json", "Workload arguments, as a JSON object or a JSON file.", (o, v) =>
             o with
             {
                 Arguments = WorkloadOptions.ReadArguments(v),
             }
         );
-        Text(
+        AddText(
             "--app-name",
             "name",
             "application_name [default: the workload's name].",
             (o, v) => o with { ApplicationName = v },
             "-a"
         );
-        _options.Flag("--no-autocommit", "Run each step of a cycle in an explicit transaction.", o =>
+        _options.AddFlag("--no-autocommit", "Run each step of a cycle in an explicit transaction.", o =>
             o with
             {
                 Autocommit = false,
             }
         );
-        _options.Flag("--no-prepare", "Disable prepared statements, for poolers that do not support them.", o =>
+        _options.AddFlag("--no-prepare", "Disable prepared statements, for poolers that do not support them.", o =>
             o with
             {
                 Prepare = false,
             }
         );
-        Number<int>("--seed", "Random seed. Runs with the same seed do the same work [default: random].", (o, v) =>
+        AddNumber<int>("--seed", "Random seed. Runs with the same seed do the same work [default: random].", (o, v) =>
             o with
             {
                 Seed = v,
             }
         );
-        Text("--title", "text", "Heading for this run in reports.", (o, v) => o with { Title = v });
+        AddText("--title", "text", "Heading for this run in reports.", (o, v) => o with { Title = v });
     }
 
-    private Option Number<TValue>(
+    private Option AddNumber<TValue>(
         string name,
         string description,
         Func<RunOptions, TValue, RunOptions> set,
@@ -158,23 +158,23 @@ internal sealed class WorkloadLoadOptions
         return _options.Add(option, (options, given) => set(options, given!.Value));
     }
 
-    private Option Seconds(
+    private Option AddSeconds(
         string name,
         string description,
         Func<RunOptions, TimeSpan, RunOptions> set,
         double? value = null,
         string? alias = null
     ) =>
-        Number(
+        AddNumber(
             name,
             description,
-            (options, seconds) => set(options, WorkloadOptions.Seconds(name, seconds)!.Value),
+            (options, seconds) => set(options, WorkloadOptions.ParseSeconds(name, seconds)!.Value),
             value,
             alias,
             "s"
         );
 
-    private void Text(
+    private void AddText(
         string name,
         string valueName,
         string description,

@@ -8,9 +8,9 @@ namespace Dcp.Tools.Workload;
 /// <summary>Defines and parses the options shared by subcommands of <c>dcp workload</c>.</summary>
 internal static class WorkloadOptions
 {
-    private const double LongestSeconds = 30 * 24 * 3600;
+    private const double MaxSeconds = 30 * 24 * 3600;
 
-    internal static Option<string> Uri() =>
+    internal static Option<string> CreateUriOption() =>
         new("--uri")
         {
             Description = "Connection URI: postgresql://user:password@host:port/database?sslmode=prefer",
@@ -19,22 +19,22 @@ internal static class WorkloadOptions
         };
 
     /// <exception cref="BadInputException">The value is not a valid time.</exception>
-    internal static TimeSpan? Seconds(string option, double? given) =>
-        given switch
+    internal static TimeSpan? ParseSeconds(string option, double? value) =>
+        value switch
         {
             null => null,
-            >= 0 and <= LongestSeconds => TimeSpan.FromSeconds(given.Value),
-            _ => throw new BadInputException($"{option} must be 0 to {LongestSeconds} seconds, not {given}"),
+            >= 0 and <= MaxSeconds => TimeSpan.FromSeconds(value.Value),
+            _ => throw new BadInputException($"{option} must be 0 to {MaxSeconds} seconds, not {value}"),
         };
 
     /// <summary>Reads <c>--steps</c>: comma-separated numbers.</summary>
     /// <exception cref="BadInputException">The text is not such a list.</exception>
-    internal static IReadOnlyList<int> Steps(string? given) =>
-        given is null
+    internal static IReadOnlyList<int> ParseSteps(string? value) =>
+        value is null
             ? []
             :
             [
-                .. given
+                .. value
                     .Split(',')
                     .Select(text =>
                         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var step)
@@ -47,30 +47,30 @@ internal static class WorkloadOptions
 
     /// <summary>Creates the directory for results in advance.</summary>
     /// <exception cref="BadInputException">The directory cannot be created.</exception>
-    internal static string? Directory(string? given)
+    internal static string? PrepareDirectory(string? value)
     {
         try
         {
-            return given is null ? null : System.IO.Directory.CreateDirectory(given).FullName;
+            return value is null ? null : System.IO.Directory.CreateDirectory(value).FullName;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new BadInputException($"cannot create directory '{given}': {e.Message}", e);
+            throw new BadInputException($"cannot create directory '{value}': {e.Message}", e);
         }
     }
 
     /// <summary>Reads <c>--args</c>: a JSON object, or the name of a file with one.</summary>
     /// <exception cref="BadInputException">The value is neither of these.</exception>
-    internal static IReadOnlyDictionary<string, string> ReadArguments(string? given)
+    internal static IReadOnlyDictionary<string, string> ReadArguments(string? value)
     {
-        if (given is null)
+        if (value is null)
             return new Dictionary<string, string>();
-        var text = given.Trim();
+        var text = value.Trim();
         if (text.StartsWith('{'))
             return WorkloadArguments.ReadJson(text);
         try
         {
-            text = TextFile.Read(given);
+            text = TextFile.Read(value);
         }
         catch (BadInputException e)
         {
@@ -83,7 +83,7 @@ internal static class WorkloadOptions
         }
         catch (BadInputException e)
         {
-            throw new BadInputException($"{given}: {e.Message}", e);
+            throw new BadInputException($"{value}: {e.Message}", e);
         }
     }
 }

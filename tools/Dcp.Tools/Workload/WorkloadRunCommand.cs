@@ -14,7 +14,7 @@ internal static class WorkloadRunCommand
     internal static Command Create()
     {
         WorkloadLoadOptions load = new();
-        var uri = WorkloadOptions.Uri();
+        var uri = WorkloadOptions.CreateUriOption();
         Option<bool> quiet = new("--quiet", "-q") { Description = "Do not print periodic statistics." };
         Option<string> runName = new("--name")
         {
@@ -54,7 +54,7 @@ internal static class WorkloadRunCommand
         foreach (var option in new Option[] { quiet, runName, target, console, sample, save, output, json })
             command.Options.Add(option);
 
-        return command.Runs(
+        return command.WithAction(
             (parsed, interruption) =>
             {
                 var options = load.Read(parsed, parsed.GetRequiredValue(uri)) with
@@ -63,14 +63,14 @@ internal static class WorkloadRunCommand
                     Target = parsed.GetRequiredValue(target),
                     ConsoleUri = parsed.GetValue(console),
                 };
-                RunOutput places = new(
+                RunOutput runOutput = new(
                     parsed.GetValue(json),
                     parsed.GetValue(quiet),
-                    WorkloadOptions.Directory(parsed.GetValue(save)),
-                    WorkloadOptions.Directory(parsed.GetValue(output))
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(save)),
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(output))
                 );
-                return load.ShowAsync(parsed, metrics =>
-                    RunAsync(options with { Metrics = metrics }, parsed.GetValue(sample), places, interruption)
+                return load.RunWithMetricsAsync(parsed, metrics =>
+                    RunAsync(options with { Metrics = metrics }, parsed.GetValue(sample), runOutput, interruption)
                 );
             }
         );
@@ -78,20 +78,20 @@ internal static class WorkloadRunCommand
 
     private static async Task<int> RunAsync(
         RunOptions options,
-        string? sampled,
+        string? sampleUri,
         RunOutput output,
         Interruption interruption
     )
     {
         using (output)
         {
-            var result = await SampledRun.RunAsync(options, sampled, output, TimeProvider.System, interruption.Token);
+            var result = await SampledRun.RunAsync(options, sampleUri, output, TimeProvider.System, interruption.Token);
             output.Finish(result);
-            if (interruption.Happened)
+            if (interruption.IsInterrupted)
                 return interruption.ExitCode;
-            var complaint = result.Partial
-                ?? (RunFailures.Of(result) is { AreTooMany: true } failures ? failures.ToString() : null);
-            return complaint is null ? ExitCode.Done : throw new OutsideFailedException(complaint);
+            var failure = result.Partial
+                ?? (RunFailures.From(result) is { AreTooMany: true } failures ? failures.ToString() : null);
+            return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);
         }
     }
 }

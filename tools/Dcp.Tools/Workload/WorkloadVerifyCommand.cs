@@ -12,7 +12,7 @@ internal static class WorkloadVerifyCommand
     internal static Command Create()
     {
         Argument<string> name = new("workload") { Description = "Workload name; see 'dcp workload list'." };
-        var uri = WorkloadOptions.Uri();
+        var uri = WorkloadOptions.CreateUriOption();
         Command command = new(
             "verify",
             "Check a workload's data for consistency. Lists any violations and exits with 4."
@@ -21,7 +21,7 @@ internal static class WorkloadVerifyCommand
             name,
             uri,
         };
-        return command.Runs(
+        return command.WithAction(
             (parsed, interruption) =>
                 RunAsync(parsed.GetRequiredValue(name), parsed.GetRequiredValue(uri), interruption.Token)
         );
@@ -32,21 +32,21 @@ internal static class WorkloadVerifyCommand
         var checks = await WorkloadVerification.RunAsync(name, uri, cancellation);
         foreach (var check in checks)
         {
-            if (check.Wrong == 0)
-                await Console.Out.WriteLineAsync($"ok: {check.Claim} ({check.Checked:N0} checked)");
+            if (check.ViolatingRows == 0)
+                await Console.Out.WriteLineAsync($"ok: {check.Invariant} ({check.CheckedRows:N0} checked)");
             else
-                await Console.Error.WriteLineAsync(Complaint(check));
+                await Console.Error.WriteLineAsync(DescribeViolation(check));
         }
 
-        var violated = checks.Count(c => c.Wrong > 0);
+        var violated = checks.Count(c => c.ViolatingRows > 0);
         var found = $"{name}: {violated} of {checks.Count} checks found a violation";
-        return violated == 0 ? ExitCode.Done : await Verb.ComplainAsync(Console.Error, found, ExitCode.Violation);
+        return violated == 0 ? ExitCode.Success : await Verb.ReportErrorAsync(Console.Error, found, ExitCode.Violation);
     }
 
-    private static string Complaint(WorkloadCheck check)
+    private static string DescribeViolation(WorkloadCheck check)
     {
         var examples = string.Join("; ", check.Examples);
-        var more = check.Wrong > check.Examples.Count ? "; ..." : "";
-        return $"WRONG: {check.Claim}: violated by {check.Wrong:N0} of {check.Checked:N0}: {examples}{more}";
+        var more = check.ViolatingRows > check.Examples.Count ? "; ..." : "";
+        return $"WRONG: {check.Invariant}: violated by {check.ViolatingRows:N0} of {check.CheckedRows:N0}: {examples}{more}";
     }
 }

@@ -32,16 +32,16 @@ internal static class WorkloadWorkerCommand
         {
             FileLimit.Raise();
             await new WorkerProgram(input, output, TimeProvider.System).RunAsync();
-            return ExitCode.Done;
+            return ExitCode.Success;
         }
         catch (InvalidDataException e)
         {
-            return await Verb.ComplainAsync(Console.Error, e.Message, ExitCode.BadInput);
+            return await Verb.ReportErrorAsync(Console.Error, e.Message, ExitCode.BadInput);
         }
         catch (IOException e)
         {
             // The runner has exited, so there is no process to report to.
-            return await Verb.ComplainAsync(Console.Error, e.Message, ExitCode.OutsideFailed);
+            return await Verb.ReportErrorAsync(Console.Error, e.Message, ExitCode.ExternalFailure);
         }
     }
 }

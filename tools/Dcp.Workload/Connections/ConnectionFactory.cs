@@ -8,7 +8,7 @@ namespace Dcp.Workload.Connections;
 internal sealed class ConnectionFactory : IAsyncDisposable
 {
     private readonly NpgsqlDataSource[] _sources;
-    private readonly bool _isSpread;
+    private readonly bool _isLoadBalanced;
     private readonly bool _prepare;
     private int _next = -1;
 
@@ -16,21 +16,21 @@ internal sealed class ConnectionFactory : IAsyncDisposable
     public ConnectionFactory(PostgresUri uri, string? applicationName, bool prepare)
     {
         _sources = [.. uri.Hosts.Select(host => Build(uri.Settings.ConnectionString, host, applicationName))];
-        _isSpread = uri.IsSpread;
+        _isLoadBalanced = uri.IsLoadBalanced;
         _prepare = prepare;
     }
 
     public async Task<WorkloadConnection> OpenAsync(CancellationToken cancellation)
     {
-        var first = _isSpread ? (int)((uint)Interlocked.Increment(ref _next) % _sources.Length) : 0;
-        for (var tried = 1; ; tried++)
+        var first = _isLoadBalanced ? (int)((uint)Interlocked.Increment(ref _next) % _sources.Length) : 0;
+        for (var attempts = 1; ; attempts++)
         {
             try
             {
-                var source = _sources[(first + tried - 1) % _sources.Length];
+                var source = _sources[(first + attempts - 1) % _sources.Length];
                 return new WorkloadConnection(await source.OpenConnectionAsync(cancellation), _prepare);
             }
-            catch (NpgsqlException e) when (tried < _sources.Length && e is not PostgresException)
+            catch (NpgsqlException e) when (attempts < _sources.Length && e is not PostgresException)
             {
                 // As in libpq, an unreachable host is skipped, but an error from a server is final.
             }
@@ -38,7 +38,8 @@ internal sealed class ConnectionFactory : IAsyncDisposable
     }
 
     /// <summary>Opens a first connection to check that the database is reachable.</summary>
-    /// <exception cref="OutsideFailedException">Connecting failed. The message has the address and reason.</exception>
+    /// <exception cref="ExternalFailureException">Connecting failed. The message has the address and
+    /// reason.</exception>
     public async Task<WorkloadConnection> ProbeAsync(PostgresUri uri, CancellationToken cancellation)
     {
         try
@@ -47,7 +48,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            throw new OutsideFailedException(
+            throw new ExternalFailureException(
                 $"cannot connect to {uri.WithoutPassword}: {DatabaseError.From(e).Describe()}",
                 e
             );
@@ -56,12 +57,12 @@ internal sealed class ConnectionFactory : IAsyncDisposable
 
     /// <summary>Runs an action on a single connection, before or after a run.</summary>
     /// <param name="workload">The workload to mention in the hint about a missing table; null for none.</param>
-    /// <exception cref="OutsideFailedException">The database is unreachable or returned an error.</exception>
-    public static async Task<T> VisitAsync<T>(
+    /// <exception cref="ExternalFailureException">The database is unreachable or returned an error.</exception>
+    public static async Task<T> WithConnectionAsync<T>(
         PostgresUri uri,
         string applicationName,
         string? workload,
-        Func<NpgsqlConnection, ServerIdentity, Task<T>> visit,
+        Func<NpgsqlConnection, ServerIdentity, Task<T>> action,
         CancellationToken cancellation
     )
     {
@@ -70,7 +71,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         var connection = opened.Connection;
         try
         {
-            return await visit(connection, await ServerIdentity.AskAsync(connection, cancellation));
+            return await action(connection, await ServerIdentity.QueryAsync(connection, cancellation));
         }
         catch (PostgresException e)
         {
@@ -78,29 +79,29 @@ internal sealed class ConnectionFactory : IAsyncDisposable
                 workload is not null && e.SqlState == PostgresErrorCodes.UndefinedTable
                     ? WorkloadRegistry.HintForMissingTable(workload)
                     : "";
-            throw new OutsideFailedException($"{e.MessageText} (SQLSTATE {e.SqlState}){hint}", e);
+            throw new ExternalFailureException($"{e.MessageText} (SQLSTATE {e.SqlState}){hint}", e);
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            throw new OutsideFailedException($"{uri.WithoutPassword}: {DatabaseError.From(e).Message}", e);
+            throw new ExternalFailureException($"{uri.WithoutPassword}: {DatabaseError.From(e).Message}", e);
         }
     }
 
-    /// <inheritdoc cref="VisitAsync{T}"/>
-    public static Task VisitAsync(
+    /// <inheritdoc cref="WithConnectionAsync{T}"/>
+    public static Task WithConnectionAsync(
         PostgresUri uri,
         string applicationName,
         string? workload,
-        Func<NpgsqlConnection, ServerIdentity, Task> visit,
+        Func<NpgsqlConnection, ServerIdentity, Task> action,
         CancellationToken cancellation
     ) =>
-        VisitAsync(
+        WithConnectionAsync(
             uri,
             applicationName,
             workload,
             async (connection, server) =>
             {
-                await visit(connection, server);
+                await action(connection, server);
                 return true;
             },
             cancellation

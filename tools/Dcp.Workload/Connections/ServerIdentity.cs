@@ -6,8 +6,8 @@ namespace Dcp.Workload.Connections;
 /// <param name="Version">Display name, such as <c>PostgreSQL 15.18</c> or <c>CockroachDB v25.2.1</c>.</param>
 internal sealed record ServerIdentity(Dialect Dialect, string Version)
 {
-    public static async Task<ServerIdentity> AskAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
-        Parse(await connection.AskAsync<string>("SELECT version()", cancellation) ?? "");
+    public static async Task<ServerIdentity> QueryAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+        Parse(await connection.QueryScalarAsync<string>("SELECT version()", cancellation) ?? "");
 
     /// <summary>
     /// Parses the result of <c>SELECT version()</c>. Any server other than CockroachDB is treated as PostgreSQL.

@@ -35,7 +35,7 @@ internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] param
     public static NpgsqlParameter Guids() => new NpgsqlParameter<Guid[]>();
 
     /// <summary>Creates a command for use in a batch.</summary>
-    public NpgsqlBatchCommand CreatePart()
+    public NpgsqlBatchCommand CreateBatchCommand()
     {
         NpgsqlBatchCommand part = new(Sql);
         foreach (var create in parameters)

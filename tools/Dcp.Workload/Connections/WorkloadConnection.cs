@@ -15,10 +15,10 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
     public NpgsqlConnection Connection => connection;
 
     /// <summary>The command for a statement. The caller sets its parameters before each execution.</summary>
-    public async ValueTask<NpgsqlCommand> CommandAsync(Statement statement, CancellationToken cancellation)
+    public async ValueTask<NpgsqlCommand> GetCommandAsync(Statement statement, CancellationToken cancellation)
     {
-        if (_commands.TryGetValue(statement, out var known))
-            return known;
+        if (_commands.TryGetValue(statement, out var cached))
+            return cached;
 
         var command = statement.CreateCommand(connection);
         if (prepare)
@@ -30,14 +30,17 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
     /// <summary>
     /// The batch that pipelines these statements, cached by the list's identity. The caller sets its parameters.
     /// </summary>
-    public async ValueTask<NpgsqlBatch> BatchAsync(IReadOnlyList<Statement> statements, CancellationToken cancellation)
+    public async ValueTask<NpgsqlBatch> GetBatchAsync(
+        IReadOnlyList<Statement> statements,
+        CancellationToken cancellation
+    )
     {
-        if (_batches.TryGetValue(statements, out var known))
-            return known;
+        if (_batches.TryGetValue(statements, out var cached))
+            return cached;
 
         NpgsqlBatch batch = new(connection);
         foreach (var statement in statements)
-            batch.BatchCommands.Add(statement.CreatePart());
+            batch.BatchCommands.Add(statement.CreateBatchCommand());
         if (prepare)
             await batch.PrepareAsync(cancellation);
         _batches.Add(statements, batch);

@@ -14,31 +14,31 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
     public const string UrlFile = "listening-url";
 
     /// <summary>In the first node's directory.</summary>
-    public const string Certificates = "certs";
+    public const string CertificateDirectory = "certs";
 
-    private const int Attempts = 20;
+    private const int MaxAttempts = 20;
 
     public static IReadOnlyList<string> Addresses { get; } = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 
     /// <summary>Shell commands that create the certificates; <c>$1</c> is the executable.</summary>
-    public static string Certify =>
+    public static string CertificateScript =>
         $"""
-            mkdir {Certificates} safe
-            "$1" cert create-ca --certs-dir={Certificates} --ca-key=safe/ca.key
+            mkdir {CertificateDirectory} safe
+            "$1" cert create-ca --certs-dir={CertificateDirectory} --ca-key=safe/ca.key
             "$1" cert create-node {string.Join(
                 ' ',
                 Addresses
-            )} localhost --certs-dir={Certificates} --ca-key=safe/ca.key
-            "$1" cert create-client root --certs-dir={Certificates} --ca-key=safe/ca.key
+            )} localhost --certs-dir={CertificateDirectory} --ca-key=safe/ca.key
+            "$1" cert create-client root --certs-dir={CertificateDirectory} --ca-key=safe/ca.key
             """;
 
-    private string Join => string.Join(',', Addresses.Select(address => $"{address}:{SqlPort}"));
+    private string JoinAddresses => string.Join(',', Addresses.Select(address => $"{address}:{SqlPort}"));
 
     /// <summary>Picks two ports that are currently free on all addresses.</summary>
     /// <exception cref="DatabaseUnavailableException">None were found.</exception>
-    public static CockroachPlan Make()
+    public static CockroachPlan Create()
     {
-        for (var attempt = 0; attempt < Attempts; attempt++)
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var (sql, http) = (FreePort.Find(), FreePort.Find());
             if (sql != http && Addresses.All(address => IsFree(address, sql) && IsFree(address, http)))
@@ -52,25 +52,26 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
 
     /// <summary>Arguments for <c>cockroach start</c>, to be run in the node's directory.</summary>
     /// <param name="certificates">The certificate directory.</param>
-    public IReadOnlyList<string> Start(int node, string certificates) =>
+    public IReadOnlyList<string> StartArguments(int node, string certificates) =>
         [
             "start",
             $"--certs-dir={certificates}",
             "--store=data",
             $"--listen-addr={Addresses[node]}:{SqlPort}",
             $"--http-addr={Addresses[node]}:{HttpPort}",
-            $"--join={Join}",
+            $"--join={JoinAddresses}",
             $"--listening-url-file={UrlFile}",
         ];
 
     /// <summary>Arguments for <c>cockroach init</c>, to be run in the first node's directory.</summary>
-    public IReadOnlyList<string> Init() => ["init", $"--certs-dir={Certificates}", $"--host={Addresses[0]}:{SqlPort}"];
+    public IReadOnlyList<string> InitArguments() =>
+        ["init", $"--certs-dir={CertificateDirectory}", $"--host={Addresses[0]}:{SqlPort}"];
 
     /// <summary>Arguments for <c>cockroach sql</c> as root, to be run in the first node's directory.</summary>
-    public IReadOnlyList<string> Sql(string file) =>
-        ["sql", $"--certs-dir={Certificates}", $"--host={Addresses[0]}:{SqlPort}", $"--file={file}"];
+    public IReadOnlyList<string> SqlArguments(string file) =>
+        ["sql", $"--certs-dir={CertificateDirectory}", $"--host={Addresses[0]}:{SqlPort}", $"--file={file}"];
 
-    public Uri Http(int node) => new($"https://{Addresses[node]}:{HttpPort}");
+    public Uri HttpUri(int node) => new($"https://{Addresses[node]}:{HttpPort}");
 
     private static bool IsFree(string address, int port)
     {

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Database;
 /// <param name="Path">Path of the executable.</param>
 internal sealed record CockroachProgram(string Path)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(60);
 
     /// <returns>The program's standard output.</returns>
     /// <exception cref="DatabaseUnavailableException">
@@ -18,21 +18,21 @@ internal sealed record CockroachProgram(string Path)
         CancellationToken cancellation
     )
     {
-        var (exitCode, output, error) = await TryAsync(directory, arguments, cancellation);
+        var (exitCode, output, error) = await TryRunAsync(directory, arguments, cancellation);
         return exitCode == 0
             ? output
             : throw new DatabaseUnavailableException($"{Path} {arguments[0]} failed: {error.Trim()}");
     }
 
     /// <summary>Like <see cref="RunAsync"/>, but returns a nonzero exit code instead of throwing.</summary>
-    public async Task<(int ExitCode, string Output, string Error)> TryAsync(
+    public async Task<(int ExitCode, string Output, string Error)> TryRunAsync(
         string directory,
         IReadOnlyList<string> arguments,
         CancellationToken cancellation
     )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(CommandTimeout);
         try
         {
             return await ExternalProgram.RunAsync(
@@ -43,7 +43,7 @@ internal sealed record CockroachProgram(string Path)
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             throw new DatabaseUnavailableException(
-                $"{Path} {arguments[0]} did not finish within {Limit.TotalSeconds:0} s."
+                $"{Path} {arguments[0]} did not finish within {CommandTimeout.TotalSeconds:0} s."
             );
         }
     }

@@ -10,10 +10,10 @@ namespace Dcp.Workload.Database;
 /// </summary>
 internal static class CockroachReplicas
 {
-    private const string Replicas = "replicas";
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private const string ReplicasMetric = "replicas";
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Gives up after two minutes, or immediately if the nodes do not report the metric.</summary>
     public static async Task WaitAsync(IReadOnlyList<Uri> nodes, CancellationToken cancellation)
@@ -22,9 +22,9 @@ internal static class CockroachReplicas
         using SocketsHttpHandler handler = new();
         handler.SslOptions.RemoteCertificateValidationCallback = (_, _, _, errors) =>
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;
-        using HttpClient http = new(handler) { Timeout = AnswerLimit };
+        using HttpClient http = new(handler) { Timeout = ResponseTimeout };
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(WaitTimeout);
         try
         {
             while (true)
@@ -32,9 +32,9 @@ internal static class CockroachReplicas
                 var pages = await Task.WhenAll(
                     nodes.Select(node => http.GetStringAsync(new Uri(node, "/_status/vars"), limit.Token))
                 );
-                if (AreSpread(pages) != false)
+                if (AreBalanced(pages) != false)
                     return;
-                await Task.Delay(Pause, limit.Token);
+                await Task.Delay(PollInterval, limit.Token);
             }
         }
         catch (Exception e)
@@ -45,12 +45,12 @@ internal static class CockroachReplicas
     }
 
     /// <summary>Returns null if a node does not report the metric.</summary>
-    internal static bool? AreSpread(IReadOnlyList<string> pages)
+    internal static bool? AreBalanced(IReadOnlyList<string> pages)
     {
         double?[] counts =
         [
             .. pages.Select(page =>
-                PrometheusText.Parse(page).Values.TryGetValue(Replicas, out var count) ? count : (double?)null
+                PrometheusText.Parse(page).Values.TryGetValue(ReplicasMetric, out var count) ? count : (double?)null
             ),
         ];
         return counts.Contains(null) ? null : counts[0] > 0 && counts.All(count => count == counts[0]);

@@ -5,8 +5,8 @@ namespace Dcp.Workload.Database;
 /// <summary>Waits until a newly started server accepts connections.</summary>
 internal static class DatabaseReadiness
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
 
     /// <param name="name">Name of the process for error messages.</param>
     /// <exception cref="DatabaseUnavailableException">
@@ -20,7 +20,7 @@ internal static class DatabaseReadiness
     )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(Limit);
+        limit.CancelAfter(ReadyTimeout);
         Exception? last = null;
         try
         {
@@ -37,7 +37,7 @@ internal static class DatabaseReadiness
                     last = e;
                 }
 
-                await Task.Delay(Pause, limit.Token);
+                await Task.Delay(PollInterval, limit.Token);
             }
         }
         catch (PostgresException e)
@@ -50,7 +50,7 @@ internal static class DatabaseReadiness
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
             throw new DatabaseUnavailableException(
-                $"{name} was not ready after {Limit.TotalSeconds:0} s: {(last ?? e).Message}",
+                $"{name} was not ready after {ReadyTimeout.TotalSeconds:0} s: {(last ?? e).Message}",
                 last ?? e
             );
         }

@@ -7,4 +7,4 @@ namespace Dcp.Workload.Database;
 /// with code 3 (external failure).
 /// </summary>
 internal sealed class DatabaseUnavailableException(string message, Exception? inner = null)
-    : OutsideFailedException(message, inner);
+    : ExternalFailureException(message, inner);

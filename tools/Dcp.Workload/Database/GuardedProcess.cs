@@ -49,17 +49,17 @@ public sealed class GuardedProcess : IAsyncDisposable
     /// Timeout for the cleanup after the command exits. A directory with hundreds of databases has a hundred thousand
     /// files to delete.
     /// </summary>
-    private static readonly TimeSpan s_removal = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan s_cleanupTimeout = TimeSpan.FromMinutes(3);
 
     private readonly Process _guard;
-    private readonly Task<string> _complaint;
-    private readonly TimeSpan _stopLimit;
+    private readonly Task<string> _stderr;
+    private readonly TimeSpan _stopTimeout;
 
-    private GuardedProcess(Process guard, Task<string> complaint, string directory, int pid, TimeSpan stopLimit)
+    private GuardedProcess(Process guard, Task<string> stderr, string directory, int pid, TimeSpan stopTimeout)
     {
         _guard = guard;
-        _complaint = complaint;
-        _stopLimit = stopLimit;
+        _stderr = stderr;
+        _stopTimeout = stopTimeout;
         Directory = directory;
         Pid = pid;
     }
@@ -86,13 +86,13 @@ public sealed class GuardedProcess : IAsyncDisposable
     /// <param name="directory">From <see cref="CreateDirectory"/>. Its ownership passes to the owner.</param>
     /// <param name="owner">The user to run as; null for the current user.</param>
     /// <param name="stopSignal">The signal that stops the command: <c>TERM</c>, <c>INT</c> or <c>QUIT</c>.</param>
-    /// <param name="stopLimit">Grace period before SIGKILL.</param>
+    /// <param name="stopTimeout">Grace period before SIGKILL.</param>
     /// <exception cref="DatabaseUnavailableException">The command could not be started.</exception>
     public static async Task<GuardedProcess> StartAsync(
         string directory,
         UnixAccount? owner,
         string stopSignal,
-        TimeSpan stopLimit,
+        TimeSpan stopTimeout,
         IEnumerable<string> command,
         IReadOnlyDictionary<string, string>? environment = null
     )
@@ -103,7 +103,7 @@ public sealed class GuardedProcess : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        var tenths = ((int)(stopLimit.TotalSeconds * 10)).ToString(CultureInfo.InvariantCulture);
+        var tenths = ((int)(stopTimeout.TotalSeconds * 10)).ToString(CultureInfo.InvariantCulture);
         var ids = owner is null ? "" : $"{owner.Uid}:{owner.Gid}";
         string[] fixedArguments = ["sh", "-c", Script, "dcp-guard", directory, ids, stopSignal, tenths];
         foreach (var argument in fixedArguments.Concat(command))
@@ -112,12 +112,12 @@ public sealed class GuardedProcess : IAsyncDisposable
             info.Environment[name] = value;
 
         var guard = ExternalProgram.Start(info, "util-linux");
-        var complaint = guard.StandardError.ReadToEndAsync();
+        var stderr = guard.StandardError.ReadToEndAsync();
         var line = await guard.StandardOutput.ReadLineAsync();
         if (int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var pid))
-            return new GuardedProcess(guard, complaint, directory, pid, stopLimit);
+            return new GuardedProcess(guard, stderr, directory, pid, stopTimeout);
 
-        var reason = await complaint;
+        var reason = await stderr;
         guard.Dispose();
         System.IO.Directory.Delete(directory, recursive: true);
         throw new DatabaseUnavailableException($"Could not start {string.Join(' ', command)}: {reason.Trim()}");
@@ -129,7 +129,7 @@ public sealed class GuardedProcess : IAsyncDisposable
     public async Task<string> WaitForExitAsync(CancellationToken cancellation)
     {
         await _guard.WaitForExitAsync(cancellation);
-        return (await _complaint).Trim();
+        return (await _stderr).Trim();
     }
 
     /// <summary>Stops the command and waits until its directory is removed. Safe to call twice.</summary>
@@ -138,7 +138,7 @@ public sealed class GuardedProcess : IAsyncDisposable
         try
         {
             _guard.StandardInput.Close();
-            using CancellationTokenSource limit = new(_stopLimit + s_removal);
+            using CancellationTokenSource limit = new(_stopTimeout + s_cleanupTimeout);
             await _guard.WaitForExitAsync(limit.Token);
         }
         catch (InvalidOperationException)

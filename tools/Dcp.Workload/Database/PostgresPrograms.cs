@@ -4,33 +4,36 @@ namespace Dcp.Workload.Database;
 
 /// <summary>
 /// Finds the PostgreSQL server executables. Debian keeps them off the PATH, in one directory per version. A downloaded
-/// copy (<see cref="OwnPostgres"/>) is the last resort.
+/// copy (<see cref="PostgresDownloader"/>) is the last resort.
 /// </summary>
 public static class PostgresPrograms
 {
     private static readonly string[] VersionRoots = ["/usr/lib/postgresql", "/usr/lib64/postgresql"];
 
-    public const string Missing =
+    public const string MissingMessage =
         "No PostgreSQL server was found in /usr/lib/postgresql/*/bin or on the PATH. "
         + "Install it (Debian, Ubuntu: apt-get install postgresql; Fedora: dnf install postgresql-server).";
 
-    public static bool AreThere => Find() is not null;
+    public static bool AreInstalled => Find() is not null;
 
     /// <summary>Returns the directory of the newest <c>initdb</c> and <c>postgres</c>.</summary>
     /// <exception cref="DatabaseUnavailableException">
     /// None was found. The message names the package to install.
     /// </exception>
-    public static string FindDirectory() => Find() ?? throw new DatabaseUnavailableException(Missing);
+    public static string FindDirectory() => Find() ?? throw new DatabaseUnavailableException(MissingMessage);
 
     private static string? Find() =>
-        Find(VersionRoots, $"{Environment.GetEnvironmentVariable("PATH")}:{Path.Combine(OwnPostgres.Folder, "bin")}");
+        Find(
+            VersionRoots,
+            $"{Environment.GetEnvironmentVariable("PATH")}:{Path.Combine(PostgresDownloader.InstallDirectory, "bin")}"
+        );
 
     internal static string? Find(IEnumerable<string> versionRoots, string path)
     {
         var versions = versionRoots
             .Where(Directory.Exists)
             .SelectMany(Directory.GetDirectories)
-            .OrderByDescending(Version)
+            .OrderByDescending(ParseVersion)
             .Select(directory => Path.Combine(directory, "bin"));
         return versions
             .Concat(path.Split(':', StringSplitOptions.RemoveEmptyEntries))
@@ -43,8 +46,8 @@ public static class PostgresPrograms
     internal static bool HasExtension(string programs, string name)
     {
         var root = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(programs)) ?? "/";
-        string[] places = ["lib", "lib/postgresql", "lib64", "lib64/pgsql"];
-        return places.Any(place => File.Exists(Path.Combine(root, place, name + ".so")));
+        string[] candidates = ["lib", "lib/postgresql", "lib64", "lib64/pgsql"];
+        return candidates.Any(candidate => File.Exists(Path.Combine(root, candidate, name + ".so")));
     }
 
     /// <summary>Returns the full path of the first match on the PATH, or null.</summary>
@@ -54,7 +57,7 @@ public static class PostgresPrograms
             .Select(directory => Path.Combine(directory, program))
             .FirstOrDefault(File.Exists);
 
-    private static double Version(string directory) =>
+    private static double ParseVersion(string directory) =>
         double.TryParse(Path.GetFileName(directory), NumberStyles.Float, CultureInfo.InvariantCulture, out var version)
             ? version
             : -1;

@@ -18,13 +18,13 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     /// <summary>A node may reject <c>cockroach init</c> for a while after its port opens.</summary>
     private const int InitAttempts = 20;
 
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan InitPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan InitRetryDelay = TimeSpan.FromMilliseconds(500);
 
     private readonly CockroachProgram _program;
-    private readonly CockroachPlan _plan = CockroachPlan.Make();
+    private readonly CockroachPlan _plan = CockroachPlan.Create();
     private readonly List<GuardedProcess> _nodes = [];
     private readonly string _userPassword = NewPassword();
     private readonly string _adminPassword = NewPassword();
@@ -38,17 +38,17 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     public int Port => _plan.SqlPort;
 
     /// <summary>Each node's address for its web console, metrics and health check.</summary>
-    public IReadOnlyList<Uri> HttpUris => [.. CockroachPlan.Addresses.Select((_, node) => _plan.Http(node))];
+    public IReadOnlyList<Uri> HttpUris => [.. CockroachPlan.Addresses.Select((_, node) => _plan.HttpUri(node))];
 
-    public Uri UserUri => MakeUri("pgb", _userPassword, CockroachPlan.Addresses);
+    public Uri UserUri => CreateUri("pgb", _userPassword, CockroachPlan.Addresses);
 
-    public Uri AdminUri => MakeUri("me", _adminPassword, [Host]);
+    public Uri AdminUri => CreateUri("me", _adminPassword, [Host]);
 
     public IReadOnlyList<int> Pids => [.. _nodes.Select(node => node.Pid)];
 
     int? IWorkloadDatabase.Pid => null;
 
-    private string Home => _nodes[0].Directory;
+    private string FirstNodeDirectory => _nodes[0].Directory;
 
     /// <param name="program">Path of <c>cockroach</c>.</param>
     /// <exception cref="DatabaseUnavailableException">
@@ -70,7 +70,11 @@ public sealed class ScratchCockroach : IWorkloadDatabase
                 );
             await CockroachReplicas.WaitAsync(cluster.HttpUris, cancellation);
             await cluster.CreateUsersAsync(cancellation);
-            var tag = await cluster._program.RunAsync(cluster.Home, ["version", "--build-tag"], cancellation);
+            var tag = await cluster._program.RunAsync(
+                cluster.FirstNodeDirectory,
+                ["version", "--build-tag"],
+                cancellation
+            );
             cluster.Version = $"CockroachDB {tag.Trim()}, {cluster._nodes.Count} nodes";
             return cluster;
         }
@@ -90,11 +94,11 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     private async Task StartNodesAsync(CancellationToken cancellation)
     {
         const string run = "exec \"$@\"";
-        var certify = $"set -e\n{CockroachPlan.Certify}\ntouch {CertifiedFile}\n{run}";
-        await StartNodeAsync(certify, CockroachPlan.Certificates);
-        await WaitAsync(_nodes[0], () => File.Exists(Path.Combine(Home, CertifiedFile)), cancellation);
+        var certify = $"set -e\n{CockroachPlan.CertificateScript}\ntouch {CertifiedFile}\n{run}";
+        await StartNodeAsync(certify, CockroachPlan.CertificateDirectory);
+        await WaitAsync(_nodes[0], () => File.Exists(Path.Combine(FirstNodeDirectory, CertifiedFile)), cancellation);
         while (_nodes.Count < CockroachPlan.Addresses.Count)
-            await StartNodeAsync(run, Path.Combine(Home, CockroachPlan.Certificates));
+            await StartNodeAsync(run, Path.Combine(FirstNodeDirectory, CockroachPlan.CertificateDirectory));
         for (var node = 0; node < _nodes.Count; node++)
         {
             var address = CockroachPlan.Addresses[node];
@@ -111,7 +115,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
             script,
             "dcp-cockroach",
             _program.Path,
-            .. _plan.Start(_nodes.Count, certificates),
+            .. _plan.StartArguments(_nodes.Count, certificates),
         ];
 
         // A scratch cluster should not send telemetry.
@@ -121,7 +125,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
                 GuardedProcess.CreateDirectory("dcp-crdb-"),
                 owner: null,
                 "TERM",
-                StopLimit,
+                StopTimeout,
                 command,
                 environment
             )
@@ -132,21 +136,25 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     {
         for (var attempt = 1; ; attempt++)
         {
-            var (exitCode, _, error) = await _program.TryAsync(Home, _plan.Init(), cancellation);
+            var (exitCode, _, error) = await _program.TryRunAsync(
+                FirstNodeDirectory,
+                _plan.InitArguments(),
+                cancellation
+            );
 
             // An earlier attempt may have succeeded even though its response was lost.
             if (exitCode == 0 || error.Contains("already been initialized", StringComparison.Ordinal))
                 return;
             if (attempt == InitAttempts || _nodes.Exists(node => node.HasExited))
                 throw new DatabaseUnavailableException($"cockroach init failed: {error}");
-            await Task.Delay(InitPause, cancellation);
+            await Task.Delay(InitRetryDelay, cancellation);
         }
     }
 
-    private static async Task WaitAsync(GuardedProcess node, Func<bool> isReached, CancellationToken cancellation)
+    private static async Task WaitAsync(GuardedProcess node, Func<bool> condition, CancellationToken cancellation)
     {
         var start = Stopwatch.GetTimestamp();
-        while (!isReached())
+        while (!condition())
         {
             if (node.HasExited)
             {
@@ -154,11 +162,11 @@ public sealed class ScratchCockroach : IWorkloadDatabase
                 throw new DatabaseUnavailableException($"CockroachDB exited during startup:\n{log}");
             }
 
-            if (Stopwatch.GetElapsedTime(start) > StartLimit)
+            if (Stopwatch.GetElapsedTime(start) > StartTimeout)
                 throw new DatabaseUnavailableException(
-                    $"CockroachDB was not ready after {StartLimit.TotalSeconds:0} s."
+                    $"CockroachDB was not ready after {StartTimeout.TotalSeconds:0} s."
                 );
-            await Task.Delay(Pause, cancellation);
+            await Task.Delay(PollInterval, cancellation);
         }
     }
 
@@ -185,16 +193,18 @@ public sealed class ScratchCockroach : IWorkloadDatabase
             CREATE ROLE pgb WITH LOGIN PASSWORD '{_userPassword}';
             GRANT ALL ON DATABASE {Database} TO pgb;
             """;
-        await File.WriteAllTextAsync(Path.Combine(Home, "users.sql"), sql, cancellation);
-        await _program.RunAsync(Home, _plan.Sql("users.sql"), cancellation);
+        await File.WriteAllTextAsync(Path.Combine(FirstNodeDirectory, "users.sql"), sql, cancellation);
+        await _program.RunAsync(FirstNodeDirectory, _plan.SqlArguments("users.sql"), cancellation);
     }
 
-    private Uri MakeUri(string user, string password, IReadOnlyList<string> hosts)
+    private Uri CreateUri(string user, string password, IReadOnlyList<string> hosts)
     {
-        var authority = Uri.EscapeDataString(Path.Combine(Home, CockroachPlan.Certificates, "ca.crt"));
-        var spread = hosts.Count > 1 ? "&load_balance_hosts=random" : "";
+        var authority = Uri.EscapeDataString(
+            Path.Combine(FirstNodeDirectory, CockroachPlan.CertificateDirectory, "ca.crt")
+        );
+        var loadBalancing = hosts.Count > 1 ? "&load_balance_hosts=random" : "";
         return new Uri(
-            $"postgresql:///{Database}?user={user}&password={password}&host={string.Join(',', hosts)}&port={Port}&sslmode=verify-full&sslrootcert={authority}{spread}"
+            $"postgresql:///{Database}?user={user}&password={password}&host={string.Join(',', hosts)}&port={Port}&sslmode=verify-full&sslrootcert={authority}{loadBalancing}"
         );
     }
 }

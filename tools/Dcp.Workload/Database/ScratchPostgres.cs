@@ -15,7 +15,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     private const string Admin = "postgres";
 
     // Records statement statistics, and ships with the distribution's packages.
-    private const string Statements = "pg_stat_statements";
+    private const string StatementsExtension = "pg_stat_statements";
 
     // Connections for the sampler, the loader and autovacuum, in addition to the user's.
     private const int SpareConnections = 20;
@@ -73,9 +73,9 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     /// <summary>Password of the superuser <c>postgres</c>.</summary>
     public string AdminPassword { get; }
 
-    public Uri UserUri => MakeUri(User, UserPassword, _database);
+    public Uri UserUri => CreateUri(User, UserPassword, _database);
 
-    public Uri AdminUri => MakeUri(Admin, AdminPassword, _database);
+    public Uri AdminUri => CreateUri(Admin, AdminPassword, _database);
 
     public int Pid => _process.Pid;
 
@@ -138,8 +138,8 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         }
 
         List<string> command = ["sh", "-c", InitAndRun, "dcp-postgres", programs];
-        var hasStatements = PostgresPrograms.HasExtension(programs, Statements);
-        foreach (var (name, value) in MakeSettings(options, port, hasStatements))
+        var hasStatements = PostgresPrograms.HasExtension(programs, StatementsExtension);
+        foreach (var (name, value) in CreateSettings(options, port, hasStatements))
             command.AddRange(["-c", $"{name}={value}"]);
 
         // QUIT stops PostgreSQL without a shutdown checkpoint, which is fine for a scratch directory.
@@ -149,7 +149,11 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         {
             await postgres.PrepareAsync(cancellation);
             if (hasStatements)
-                await postgres.ExecuteAsync(postgres._database, [$"CREATE EXTENSION {Statements}"], cancellation);
+                await postgres.ExecuteAsync(
+                    postgres._database,
+                    [$"CREATE EXTENSION {StatementsExtension}"],
+                    cancellation
+                );
             return postgres;
         }
         catch
@@ -159,7 +163,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         }
     }
 
-    private static SortedDictionary<string, string> MakeSettings(
+    private static SortedDictionary<string, string> CreateSettings(
         ScratchPostgresOptions options,
         int port,
         bool hasStatements
@@ -193,7 +197,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             ["track_wal_io_timing"] = "on",
         };
         if (hasStatements)
-            settings["shared_preload_libraries"] = Statements;
+            settings["shared_preload_libraries"] = StatementsExtension;
         foreach (var (name, value) in options.Settings)
             settings[name] = value;
         return settings;
@@ -201,7 +205,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private async Task PrepareAsync(CancellationToken cancellation)
     {
-        await using (var source = Connect("postgres"))
+        await using (var source = CreateDataSource("postgres"))
         await using (var connection = await DatabaseReadiness.WaitAsync(source, _process, "PostgreSQL", cancellation))
             Version = $"PostgreSQL {connection.PostgreSqlVersion}";
 
@@ -215,7 +219,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         await ExecuteAsync("postgres", commands, cancellation);
     }
 
-    private NpgsqlDataSource Connect(string database)
+    private NpgsqlDataSource CreateDataSource(string database)
     {
         NpgsqlConnectionStringBuilder login = new()
         {
@@ -233,7 +237,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private async Task ExecuteAsync(string database, IReadOnlyList<string> commands, CancellationToken cancellation)
     {
-        await using var source = Connect(database);
+        await using var source = CreateDataSource(database);
         await using var connection = await source.OpenConnectionAsync(cancellation);
         foreach (var text in commands)
             await connection.RunAsync(text, cancellation);
@@ -241,7 +245,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private static string NewPassword() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
-    private Uri MakeUri(string user, string password, string database) =>
+    private Uri CreateUri(string user, string password, string database) =>
         new(
             $"postgresql://{Uri.EscapeDataString(user)}:{password}@{Host}:{Port}/{Uri.EscapeDataString(database)}?sslmode=disable"
         );

@@ -15,30 +15,36 @@ internal static class ComparisonCsv
         text.Append(Header).Append('\n');
         foreach (var target in result.Targets)
         {
-            Line(text, target, "", "cycles_per_second", target.CyclesPerSecond);
-            Line(text, target, "", "connect_mean_ms", target.ConnectMeanMs);
-            Line(text, target, "", "pool_wait_mean_ms", target.PoolWaitMeanMs);
+            AppendLine(text, target, "", "cycles_per_second", target.CyclesPerSecond);
+            AppendLine(text, target, "", "connect_mean_ms", target.ConnectMeanMs);
+            AppendLine(text, target, "", "pool_wait_mean_ms", target.PoolWaitMeanMs);
             foreach (var operation in target.Operations)
             {
-                Line(text, target, operation.Id, "mean_ms", operation.MeanMs);
-                Line(text, target, operation.Id, "p50_ms", operation.P50Ms);
-                Line(text, target, operation.Id, "p95_ms", operation.P95Ms);
-                Line(text, target, operation.Id, "p99_ms", operation.P99Ms);
-                Line(text, target, operation.Id, "max_ms", operation.MaxMs);
+                AppendLine(text, target, operation.Id, "mean_ms", operation.MeanMs);
+                AppendLine(text, target, operation.Id, "p50_ms", operation.P50Ms);
+                AppendLine(text, target, operation.Id, "p95_ms", operation.P95Ms);
+                AppendLine(text, target, operation.Id, "p99_ms", operation.P99Ms);
+                AppendLine(text, target, operation.Id, "max_ms", operation.MaxMs);
             }
         }
 
         return text.ToString();
     }
 
-    private static void Line(StringBuilder text, TargetFigures target, string operation, string name, Measured? figure)
+    private static void AppendLine(
+        StringBuilder text,
+        TargetStats target,
+        string operation,
+        string name,
+        MetricSummary? metric
+    )
     {
-        if (figure is null)
+        if (metric is null)
             return;
         var rounds = target.Rounds.Count(r => r.Failure is null);
         text.Append(
             CultureInfo.InvariantCulture,
-            $"{target.Name},{rounds},{operation},{name},{figure.Median:F3},{figure.Low:F3},{figure.High:F3},{figure.ImprovementPercent:F1}\n"
+            $"{target.Name},{rounds},{operation},{name},{metric.Median:F3},{metric.Low:F3},{metric.High:F3},{metric.ImprovementPercent:F1}\n"
         );
     }
 }

@@ -10,7 +10,7 @@ namespace Dcp.Workload.Output;
 /// </summary>
 internal static class ComparisonText
 {
-    private static readonly (string Title, Func<OperationFigures, Measured> Figure)[] Latencies =
+    private static readonly (string Title, Func<OperationStats, MetricSummary> Figure)[] Latencies =
     [
         ("mean", o => o.MeanMs),
         ("p95", o => o.P95Ms),
@@ -28,12 +28,12 @@ internal static class ComparisonText
         if (result.Findings.Count > 0)
             parts.Add(string.Concat(result.Findings.Select(finding => TextWidth.Wrap(finding, width) + "\n")));
         if (result.Levels.Count > 0)
-            parts.AddRange(Levels(result, rounds, width));
+            parts.AddRange(FormatLevels(result, rounds, width));
         else
         {
-            parts.Add($">>> targets: {rounds}\n{Targets(result, width)}");
+            parts.Add($">>> targets: {rounds}\n{FormatTargets(result, width)}");
             parts.AddRange(
-                Latencies.Select(l => $">>> {l.Title} (ms): {rounds}\n{Operations(result, l.Figure, width)}")
+                Latencies.Select(l => $">>> {l.Title} (ms): {rounds}\n{FormatOperations(result, l.Figure, width)}")
             );
         }
 
@@ -49,11 +49,11 @@ internal static class ComparisonText
         var result = run.Result;
         var cycle = result.Operations.First(o => o.Id == OperationNames.Cycle);
         var errors = result.Errors.Sum(e => e.Count);
-        return $"{run.Label}: {Numbers.Short(RunFigures.CyclesPerSecond(result))} cycles/s, mean {Numbers.Latency(cycle.MeanMs)}, "
+        return $"{run.Label}: {Numbers.Short(RunMetrics.CyclesPerSecond(result))} cycles/s, mean {Numbers.Latency(cycle.MeanMs)}, "
             + $"p99 {Numbers.Latency(cycle.P99Ms)}, {(errors == 0 ? "no errors" : Numbers.Count(errors, "error"))}{partial}";
     }
 
-    private static string Targets(ComparisonResult result, int width)
+    private static string FormatTargets(ComparisonResult result, int width)
     {
         Column[] columns =
         [
@@ -71,10 +71,10 @@ internal static class ComparisonText
                     (IReadOnlyList<string>)
                         [
                             t.Name,
-                            Cell(t.CyclesPerSecond),
-                            t.CyclesPerSecond?.Change?.OfAmount() ?? "",
-                            Cell(t.ConnectMeanMs),
-                            Cell(t.PoolWaitMeanMs),
+                            FormatCell(t.CyclesPerSecond),
+                            t.CyclesPerSecond?.Change?.DescribeAmount() ?? "",
+                            FormatCell(t.ConnectMeanMs),
+                            FormatCell(t.PoolWaitMeanMs),
                             Numbers.Whole(t.Errors),
                         ]
                 ),
@@ -83,13 +83,13 @@ internal static class ComparisonText
         );
     }
 
-    private static IEnumerable<string> Levels(ComparisonResult result, string rounds, int width)
+    private static IEnumerable<string> FormatLevels(ComparisonResult result, string rounds, int width)
     {
-        yield return $">>> cycles/s by number of clients: {rounds}\n{Table(t => t.CyclesPerSecond, c => c.OfAmount())}";
+        yield return $">>> cycles/s by number of clients: {rounds}\n{Table(t => t.CyclesPerSecond, c => c.DescribeAmount())}";
         yield return $">>> p99 cycle latency (ms) by number of clients: {rounds}\n"
-            + $"{Table(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.OfTime())}";
+            + $"{Table(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.DescribeTime())}";
 
-        string Table(Func<TargetFigures, Measured?> figure, Func<Change, string> words) =>
+        string Table(Func<TargetStats, MetricSummary?> metric, Func<Change, string> words) =>
             OutlineTable.Format(
                 Columns(result, "Clients"),
                 [
@@ -97,7 +97,7 @@ internal static class ComparisonText
                         (IReadOnlyList<string>)
                             [
                                 Numbers.Whole(level.Connections),
-                                .. level.Targets.SelectMany((t, index) => Cells(figure(t), index, words)),
+                                .. level.Targets.SelectMany((t, index) => FormatCells(metric(t), index, words)),
                             ]
                     ),
                 ],
@@ -105,7 +105,11 @@ internal static class ComparisonText
             );
     }
 
-    private static string Operations(ComparisonResult result, Func<OperationFigures, Measured> figure, int width)
+    private static string FormatOperations(
+        ComparisonResult result,
+        Func<OperationStats, MetricSummary> metric,
+        int width
+    )
     {
         // The baseline may have no results even though other targets do.
         string[] ids = [.. result.Targets.SelectMany(t => t.Operations).Select(o => o.Id).Distinct()];
@@ -114,14 +118,19 @@ internal static class ComparisonText
             [
                 .. ids.Select(id =>
                     (IReadOnlyList<string>)
-                        [id, .. result.Targets.SelectMany((t, index) => Cells(Find(t, id), index, c => c.OfTime()))]
+                        [
+                            id,
+                            .. result.Targets.SelectMany(
+                                (t, index) => FormatCells(Find(t, id), index, c => c.DescribeTime())
+                            ),
+                        ]
                 ),
             ],
             width
         );
 
-        Measured? Find(TargetFigures target, string id) =>
-            target.Operations.FirstOrDefault(o => o.Id == id) is OperationFigures known ? figure(known) : null;
+        MetricSummary? Find(TargetStats target, string id) =>
+            target.Operations.FirstOrDefault(o => o.Id == id) is OperationStats stats ? metric(stats) : null;
     }
 
     private static Column[] Columns(ComparisonResult result, string first) =>
@@ -131,14 +140,14 @@ internal static class ComparisonText
             .. result.Targets.Skip(1).SelectMany(t => new Column[] { new(t.Name), new("Difference") }),
         ];
 
-    private static IEnumerable<string> Cells(Measured? figure, int index, Func<Change, string> words) =>
-        index == 0 ? [Cell(figure)] : [Cell(figure), figure?.Change is { } change ? words(change) : ""];
+    private static IEnumerable<string> FormatCells(MetricSummary? metric, int index, Func<Change, string> words) =>
+        index == 0 ? [FormatCell(metric)] : [FormatCell(metric), metric?.Change is { } change ? words(change) : ""];
 
-    private static string Cell(Measured? figure) =>
-        figure switch
+    private static string FormatCell(MetricSummary? metric) =>
+        metric switch
         {
             null => "-",
-            _ when figure.Low == figure.High => Numbers.Short(figure.Median),
-            _ => $"{Numbers.Short(figure.Median)} ({Numbers.Short(figure.Low)}–{Numbers.Short(figure.High)})",
+            _ when metric.Low == metric.High => Numbers.Short(metric.Median),
+            _ => $"{Numbers.Short(metric.Median)} ({Numbers.Short(metric.Low)}–{Numbers.Short(metric.High)})",
         };
 }

@@ -32,10 +32,11 @@ internal static class Numbers
     public static string Latency(double ms) => ms < 10_000 ? $"{Short(ms)} ms" : $"{Short(ms / 1000)} s";
 
     /// <summary>A rounded latency for headlines: milliseconds below one second, otherwise seconds.</summary>
-    public static string Wait(double ms) => ms < 1000 ? $"{Whole(ms)} ms" : $"{Short(ms / 1000)} s";
+    public static string RoundedLatency(double ms) => ms < 1000 ? $"{Whole(ms)} ms" : $"{Short(ms / 1000)} s";
 
     /// <summary>Capitalizes the first letter.</summary>
-    public static string Capital(string text) => text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
+    public static string Capitalize(string text) =>
+        text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
     public static string Duration(TimeSpan time) =>
         time.TotalSeconds < 120 ? $"{Short(time.TotalSeconds)} s" : $"{(int)time.TotalMinutes} min {time.Seconds} s";

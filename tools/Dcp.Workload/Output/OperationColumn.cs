@@ -10,11 +10,11 @@ internal sealed class OperationColumn
 {
     private readonly Func<PeriodRow, object> _value;
 
-    private OperationColumn(string? heading, string csvName, Func<PeriodRow, object> value, bool isPeriods = false)
+    private OperationColumn(string? heading, string csvName, Func<PeriodRow, object> value, bool isPerPeriod = false)
     {
         Heading = heading;
         CsvName = csvName;
-        IsPeriods = isPeriods;
+        IsPerPeriod = isPerPeriod;
         _value = value;
     }
 
@@ -27,8 +27,8 @@ internal sealed class OperationColumn
         new("threads", "threads", r => r.Threads),
         new("tot_ops", "tot_ops", r => r.TotalOps),
         new("tot_ops/s", "tot_ops_s", r => r.TotalOpsPerSecond),
-        new("period_ops", "period_ops", r => r.PeriodOps, isPeriods: true),
-        new("period_ops/s", "period_ops_s", r => r.PeriodOpsPerSecond, isPeriods: true),
+        new("period_ops", "period_ops", r => r.PeriodOps, isPerPeriod: true),
+        new("period_ops/s", "period_ops_s", r => r.PeriodOpsPerSecond, isPerPeriod: true),
         new("mean(ms)", "mean_ms", r => r.MeanMs),
         new("p50(ms)", "p50_ms", r => r.P50Ms),
         new("p90(ms)", "p90_ms", r => r.P90Ms),
@@ -39,7 +39,7 @@ internal sealed class OperationColumn
 
     public static IReadOnlyList<OperationColumn> Periodic { get; } = [.. All.Where(c => c.Heading is not null)];
 
-    public static IReadOnlyList<OperationColumn> Summary { get; } = [.. Periodic.Where(c => !c.IsPeriods)];
+    public static IReadOnlyList<OperationColumn> Summary { get; } = [.. Periodic.Where(c => !c.IsPerPeriod)];
 
     public string? Heading { get; }
 
@@ -47,18 +47,18 @@ internal sealed class OperationColumn
 
     public bool IsText => CsvName == "id";
 
-    private bool IsPeriods { get; }
+    private bool IsPerPeriod { get; }
 
     /// <summary>Formats a table cell, with thousands separators and two decimals for fractional values.</summary>
-    public string Cell(PeriodRow row) => Format(row, "N0", "N2");
+    public string FormatCell(PeriodRow row) => Format(row, "N0", "N2");
 
-    public string Csv(PeriodRow row) => Format(row, "F0", "F2");
+    public string FormatCsv(PeriodRow row) => Format(row, "F0", "F2");
 
-    private string Format(PeriodRow row, string whole, string fraction) =>
+    private string Format(PeriodRow row, string integerFormat, string decimalFormat) =>
         _value(row) switch
         {
-            double value => value.ToString(fraction, CultureInfo.InvariantCulture),
-            IFormattable value => value.ToString(whole, CultureInfo.InvariantCulture),
+            double value => value.ToString(decimalFormat, CultureInfo.InvariantCulture),
+            IFormattable value => value.ToString(integerFormat, CultureInfo.InvariantCulture),
             object value => value.ToString() ?? "",
         };
 }

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Output;
 internal static class OperationTable
 {
     // Columns that a narrow terminal omits, the least important first.
-    private static readonly string[] Dispensable =
+    private static readonly string[] OptionalColumns =
     [
         "elapsed",
         "threads",
@@ -23,7 +23,7 @@ internal static class OperationTable
     {
         PeriodRow[] all = [.. rows];
         var table = Draw(columns, all);
-        foreach (var name in Dispensable)
+        foreach (var name in OptionalColumns)
         {
             if (width is not int limit || table.IndexOf('\n', StringComparison.Ordinal) <= limit)
                 break;
@@ -37,6 +37,6 @@ internal static class OperationTable
     private static string Draw(IReadOnlyList<OperationColumn> columns, PeriodRow[] rows) =>
         OutlineTable.Format(
             [.. columns.Select(c => new Column(c.Heading!, IsNumber: !c.IsText))],
-            [.. rows.Select(row => (IReadOnlyList<string>)[.. columns.Select(c => c.Cell(row))])]
+            [.. rows.Select(row => (IReadOnlyList<string>)[.. columns.Select(c => c.FormatCell(row))])]
         );
 }

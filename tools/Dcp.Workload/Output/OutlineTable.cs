@@ -24,13 +24,13 @@ internal static class OutlineTable
         [
             .. columns.Select((c, i) => rows.Select(r => r[i].Length).Append(c.Heading.Length + HeadingPadding).Max()),
         ];
-        if (width is not int limit || WidthOf(widths) <= limit)
+        if (width is not int limit || GetTotalWidth(widths) <= limit)
             return Format(columns, rows, widths);
         List<int> fitting = [0];
         List<string> tables = [];
         for (var column = 1; column < columns.Count; column++)
         {
-            if (fitting.Count > 1 && WidthOf([.. fitting.Append(column).Select(i => widths[i])]) > limit)
+            if (fitting.Count > 1 && GetTotalWidth([.. fitting.Append(column).Select(i => widths[i])]) > limit)
             {
                 tables.Add(Pick());
                 fitting = [0];
@@ -49,24 +49,24 @@ internal static class OutlineTable
             );
     }
 
-    private static int WidthOf(int[] widths) => 1 + widths.Sum(width => width + 3);
+    private static int GetTotalWidth(int[] widths) => 1 + widths.Sum(width => width + 3);
 
     private static string Format(IReadOnlyList<Column> columns, IReadOnlyList<IReadOnlyList<string>> rows, int[] widths)
     {
         StringBuilder text = new();
-        Rule(text, widths, '┌', '┬', '┐');
-        Row(text, columns, widths, [.. columns.Select(c => c.Heading)]);
-        Rule(text, widths, '├', '┼', '┤');
+        AppendRule(text, widths, '┌', '┬', '┐');
+        AppendRow(text, columns, widths, [.. columns.Select(c => c.Heading)]);
+        AppendRule(text, widths, '├', '┼', '┤');
         foreach (var row in rows)
-            Row(text, columns, widths, row);
-        Rule(text, widths, '└', '┴', '┘');
+            AppendRow(text, columns, widths, row);
+        AppendRule(text, widths, '└', '┴', '┘');
         return text.ToString();
     }
 
-    private static void Rule(StringBuilder text, int[] widths, char left, char middle, char right) =>
+    private static void AppendRule(StringBuilder text, int[] widths, char left, char middle, char right) =>
         text.Append(left).AppendJoin(middle, widths.Select(w => new string('─', w + 2))).Append(right).Append('\n');
 
-    private static void Row(
+    private static void AppendRow(
         StringBuilder text,
         IReadOnlyList<Column> columns,
         int[] widths,

@@ -5,5 +5,5 @@ internal static class PeriodCsv
 {
     public static string Header { get; } = string.Join(',', OperationColumn.All.Select(c => c.CsvName));
 
-    public static string Format(PeriodRow row) => string.Join(',', OperationColumn.All.Select(c => c.Csv(row)));
+    public static string Format(PeriodRow row) => string.Join(',', OperationColumn.All.Select(c => c.FormatCsv(row)));
 }

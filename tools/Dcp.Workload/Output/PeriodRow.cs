@@ -31,7 +31,7 @@ internal sealed record PeriodRow(
     public long PeriodOpsPerSecond => PerSecond(PeriodOps, Period);
 
     /// <summary>Describes a period of a run that has not ended.</summary>
-    public static PeriodRow Of(
+    public static PeriodRow FromPeriod(
         OperationResult period,
         long totalOps,
         int threads,
@@ -56,8 +56,8 @@ internal sealed record PeriodRow(
         );
 
     /// <summary>A whole run as one period, without a timestamp.</summary>
-    public static PeriodRow OfRun(OperationResult operation, TimeSpan elapsed) =>
-        Of(operation, operation.Count, operation.Threads, DateTimeOffset.UnixEpoch, elapsed, elapsed);
+    public static PeriodRow FromRun(OperationResult operation, TimeSpan elapsed) =>
+        FromPeriod(operation, operation.Count, operation.Threads, DateTimeOffset.UnixEpoch, elapsed, elapsed);
 
     private static long PerSecond(long count, TimeSpan time) => (long)(count / Math.Max(time.TotalSeconds, 0.001));
 }

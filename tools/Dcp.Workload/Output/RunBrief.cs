@@ -7,7 +7,7 @@ namespace Dcp.Workload.Output;
 internal static class RunBrief
 {
     // Options with these values are not worth showing.
-    private static readonly string[] Usual = ["", "0", "true"];
+    private static readonly string[] DefaultValues = ["", "0", "true"];
 
     public static string Format(RunResult result, int width)
     {
@@ -19,10 +19,10 @@ internal static class RunBrief
             + $"from {Numbers.Count(result.Workers, "process", "processes")}.";
         var operations = OperationTable.Format(
             OperationColumn.Summary,
-            result.Operations.Select(operation => PeriodRow.OfRun(operation, elapsed)),
+            result.Operations.Select(operation => PeriodRow.FromRun(operation, elapsed)),
             width
         );
-        var options = result.Options.Where(option => !Usual.Contains(option.Value)).Select(Name);
+        var options = result.Options.Where(option => !DefaultValues.Contains(option.Value)).Select(Name);
         var parameters = SimpleTable.Format(
             [new("Parameter", IsNumber: false), new("Value", IsNumber: false)],
             [

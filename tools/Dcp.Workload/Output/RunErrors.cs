@@ -14,13 +14,13 @@ internal static class RunErrors
     {
         if (result.Errors.Count == 0)
             return "";
-        var heading = RunFailures.Of(result) is { AreTooMany: true } failures
+        var heading = RunFailures.From(result) is { AreTooMany: true } failures
             ? $"FAILED: {failures}. The results cover only successful operations and are unreliable."
             : $"Errors: {Numbers.Count(result.Errors.Sum(error => error.Count), "operation")} failed.";
-        return $"{TextWidth.Wrap(heading, width ?? int.MaxValue)}\n\n{Table(result, width)}\n";
+        return $"{TextWidth.Wrap(heading, width ?? int.MaxValue)}\n\n{FormatTable(result, width)}\n";
     }
 
-    private static string Table(RunResult result, int? width) =>
+    private static string FormatTable(RunResult result, int? width) =>
         SimpleTable.Format(
             [
                 new("Operation", IsNumber: false),

@@ -18,7 +18,7 @@ internal static class RunSummary
         ]);
         var operations = OperationTable.Format(
             OperationColumn.Summary,
-            result.Operations.OrderBy(o => o.Id, StringComparer.Ordinal).Select(o => PeriodRow.OfRun(o, elapsed))
+            result.Operations.OrderBy(o => o.Id, StringComparer.Ordinal).Select(o => PeriodRow.FromRun(o, elapsed))
         );
         var parameters = SimpleTable.Format(
             [new("Parameter", IsNumber: false), new("Value", IsNumber: false)],

@@ -9,13 +9,13 @@ internal static class RunText
     public static string Format(RunResult result, int? width = null)
     {
         var levels = result.Levels.Select(level =>
-            $">>> {Numbers.Count(level.Connections, "connection")}\n{One(level.AsRun(result), width)}\n"
+            $">>> {Numbers.Count(level.Connections, "connection")}\n{FormatLevel(level.AsRun(result), width)}\n"
         );
-        var whole = result.Levels.Count == 0 ? "" : ">>> all levels\n";
-        return $"{string.Concat(levels)}{whole}{One(result, width)}";
+        var totalsHeading = result.Levels.Count == 0 ? "" : ">>> all levels\n";
+        return $"{string.Concat(levels)}{totalsHeading}{FormatLevel(result, width)}";
     }
 
-    private static string One(RunResult result, int? width) =>
+    private static string FormatLevel(RunResult result, int? width) =>
         $"{RunErrors.Format(result, width)}{(width is int limit ? RunBrief.Format(result, limit) : RunSummary.Format(result))}\n"
-        + RunMeasures.Format(result, width);
+        + RunExtraMetrics.Format(result, width);
 }

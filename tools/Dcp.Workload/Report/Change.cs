@@ -8,10 +8,10 @@ namespace Dcp.Workload.Report;
 public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt)
 {
     // Smaller differences do not matter in practice, and no run is that precise.
-    private const double Least = 0.03;
+    private const double MinDifference = 0.03;
 
     /// <summary>Student's t for a 95 % confidence interval, starting at one degree of freedom.</summary>
-    private static readonly double[] Quantiles =
+    private static readonly double[] StudentT =
     [
         12.706,
         4.303,
@@ -39,45 +39,48 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     /// <param name="noise">Run-to-run variation (0.08 is 8 %). A smaller difference is not significant.</param>
     /// <param name="doubt">A reason not to compare that does not depend on the values.</param>
     /// <returns>Null when there is nothing to compare.</returns>
-    public static Change? Of(
+    public static Change? Compare(
         IReadOnlyList<double> before,
         IReadOnlyList<double> after,
         double noise,
         Doubt doubt = Doubt.None
     )
     {
-        if (Figure.OfAll(before) is not { Low: > 0 } first || Figure.OfAll(after) is not { Low: > 0 } other)
+        if (
+            RoundStats.FromValues(before) is not { Low: > 0 } first
+            || RoundStats.FromValues(after) is not { Low: > 0 } other
+        )
             return null;
         var ratio = other.Median / first.Median;
         if (before.Count == 1 || after.Count == 1)
             return new Change(ratio, null, null, doubt != Doubt.None ? doubt : Doubt.OneRound);
-        var (low, high) = Interval(before, after);
+        var (low, high) = ConfidenceInterval(before, after);
         var isNoise =
             (other.Low <= first.High && first.Low <= other.High)
             || (low <= 1 && high >= 1)
-            || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, Least);
+            || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, MinDifference);
         if (doubt == Doubt.None && isNoise)
             doubt = Doubt.Noise;
         return new Change(ratio, Math.Min(low, ratio), Math.Max(high, ratio), doubt);
     }
 
     /// <summary>Variation among identical runs, highest relative to lowest (0.08 is 8 %).</summary>
-    public static double Spread(IEnumerable<double> equal) =>
-        Figure.OfAll([.. equal]) is { Low: > 0 } figure ? (figure.High / figure.Low) - 1 : 0;
+    public static double GetVariation(IEnumerable<double> identicalRuns) =>
+        RoundStats.FromValues([.. identicalRuns]) is { Low: > 0 } figure ? (figure.High / figure.Low) - 1 : 0;
 
-    public Verdict Verdict(bool isLessBetter) =>
+    public Verdict GetVerdict(bool isLessBetter) =>
         Doubt != Doubt.None ? Report.Verdict.Same
         : Ratio < 1 == isLessBetter ? Report.Verdict.Better
         : Report.Verdict.Worse;
 
     /// <summary>Describes a change in duration: <c>58 % less time</c>, <c>3.4 times as long</c>.</summary>
-    public string OfTime() => Words("time", "times as long");
+    public string DescribeTime() => Describe("time", "times as long");
 
     /// <summary>Describes a change in quantity: <c>25 % more</c>, <c>2.3 times as much</c>, then the noun.</summary>
-    public string OfAmount(string noun = "") => Words(noun, $"times as much {noun}".TrimEnd());
+    public string DescribeAmount(string noun = "") => Describe(noun, $"times as much {noun}".TrimEnd());
 
     /// <summary>The confidence interval, in the unit of the description; null if there is none to show.</summary>
-    public string? Range()
+    public string? FormatInterval()
     {
         if (Doubt != Doubt.None || Low is not { } low || High is not { } high)
             return null;
@@ -90,7 +93,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         return from == to ? null : $"{from}–{to} {unit}";
     }
 
-    private string Words(string noun, string times)
+    private string Describe(string noun, string times)
     {
         return Doubt switch
         {
@@ -113,19 +116,22 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     /// <summary>
     /// Welch's confidence interval for the ratio of two geometric means. It does not assume equal variances.
     /// </summary>
-    private static (double Low, double High) Interval(IReadOnlyList<double> before, IReadOnlyList<double> after)
+    private static (double Low, double High) ConfidenceInterval(
+        IReadOnlyList<double> before,
+        IReadOnlyList<double> after
+    )
     {
         var (firstMean, firstError) = Moments(before);
         var (otherMean, otherError) = Moments(after);
         var error = firstError + otherError;
         if (error == 0)
             return (Math.Exp(otherMean - firstMean), Math.Exp(otherMean - firstMean));
-        var freedom =
+        var degreesOfFreedom =
             error
             * error
             / ((firstError * firstError / (before.Count - 1)) + (otherError * otherError / (after.Count - 1)));
-        var reach = Quantile((int)(freedom + 1e-9)) * Math.Sqrt(error);
-        return (Math.Exp(otherMean - firstMean - reach), Math.Exp(otherMean - firstMean + reach));
+        var margin = Quantile((int)(degreesOfFreedom + 1e-9)) * Math.Sqrt(error);
+        return (Math.Exp(otherMean - firstMean - margin), Math.Exp(otherMean - firstMean + margin));
     }
 
     /// <summary>Mean of the logarithms, and its squared standard error.</summary>
@@ -137,8 +143,10 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     }
 
     // Beyond the table, the approximation is accurate to three digits.
-    private static double Quantile(int freedom) =>
-        freedom <= Quantiles.Length ? Quantiles[Math.Max(freedom, 1) - 1] : 1.96 + (2.5 / freedom);
+    private static double Quantile(int degreesOfFreedom) =>
+        degreesOfFreedom <= StudentT.Length
+            ? StudentT[Math.Max(degreesOfFreedom, 1) - 1]
+            : 1.96 + (2.5 / degreesOfFreedom);
 }
 
 /// <summary>Reasons why a difference between two targets is not significant.</summary>

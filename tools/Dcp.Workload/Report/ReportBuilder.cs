@@ -7,7 +7,7 @@ namespace Dcp.Workload.Report;
 /// <summary>Generates the report from result files: one HTML page, and the same data as CSV and JSON.</summary>
 public static class ReportBuilder
 {
-    public static string Build(IReadOnlyList<RunResult> runs) => Build(RunGroup.Make(runs), []);
+    public static string Build(IReadOnlyList<RunResult> runs) => Build(RunGroup.CreateAll(runs), []);
 
     /// <summary>
     /// Reads a directory's results and writes the report's files into the same directory; returns the page's path.
@@ -17,12 +17,12 @@ public static class ReportBuilder
     /// <exception cref="IOException">The directory cannot be written to.</exception>
     public static string Write(string directory, ICollection<string>? damaged = null)
     {
-        var groups = RunGroup.Make(ReportDirectory.Read(directory, damaged));
+        var groups = RunGroup.CreateAll(ReportDirectory.Read(directory, damaged));
         var path = Path.Combine(directory, ReportDirectory.ReportName);
         File.WriteAllText(path, Build(groups, damaged ?? []));
-        File.WriteAllText(Path.Combine(directory, ReportDirectory.OperationsName), ReportCsv.Operations(groups));
-        File.WriteAllText(Path.Combine(directory, ReportDirectory.SamplesName), ReportCsv.Samples(groups));
-        var summary = JsonSerializer.Serialize(ReportSummary.Of(groups), ReportSummaryJson.Default.ReportSummary);
+        File.WriteAllText(Path.Combine(directory, ReportDirectory.OperationsName), ReportCsv.FormatOperations(groups));
+        File.WriteAllText(Path.Combine(directory, ReportDirectory.SamplesName), ReportCsv.FormatSamples(groups));
+        var summary = JsonSerializer.Serialize(ReportSummary.From(groups), ReportSummaryJson.Default.ReportSummary);
         File.WriteAllText(Path.Combine(directory, ReportDirectory.SummaryName), summary + "\n");
         return path;
     }
@@ -30,13 +30,13 @@ public static class ReportBuilder
     private static string Build(IReadOnlyList<RunGroup> groups, ICollection<string> damaged)
     {
         var title = string.Join(", ", groups.Select(group => group.Workload).Distinct()) + ": dcp report";
-        return Page.Render(
+        return ReportPage.Render(
             title,
-            $"{damaged.Select(LeftOut)}{groups.GroupBy(group => group.Workload).Select((parts, index) => Render([.. parts], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
+            $"{damaged.Select(RenderSkipped)}{groups.GroupBy(group => group.Workload).Select((parts, index) => Render([.. parts], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
         );
     }
 
-    private static Html LeftOut(string complaint) => $"""<p class="warning"><b>Skipped:</b> {complaint}</p>""";
+    private static Html RenderSkipped(string problem) => $"""<p class="warning"><b>Skipped:</b> {problem}</p>""";
 
     /// <param name="parts">The first group is the main subject. Curves and fixed-rate runs become sections.</param>
     private static Html Render(RunGroup[] parts, string id)
@@ -44,17 +44,17 @@ public static class ReportBuilder
         var group = parts[0];
         IEnumerable<Section?> sections =
         [
-            .. parts.Select((part, index) => LevelsSection.Make(part, $"{id}n{index}")),
-            .. parts.Select((part, index) => RateSection.Make(part, $"{id}r{index}")),
-            PhasesSection.Make(group),
-            ComparisonSection.Make(group, id + "l"),
-            TimeSection.Make(group, id + "t"),
-            ChartsSection.OfClients(group, id + "c"),
-            ChartsSection.OfDatabase(group, id + "d"),
-            StatementsSection.Make(group),
-            BeyondLatencySection.Make(group),
-            ResultsSection.Make(group),
-            ConditionsSection.Make(group),
+            .. parts.Select((part, index) => LevelsSection.Create(part, $"{id}n{index}")),
+            .. parts.Select((part, index) => RateSection.Create(part, $"{id}r{index}")),
+            PhasesSection.Create(group),
+            ComparisonSection.Create(group, id + "l"),
+            TimeSection.Create(group, id + "t"),
+            ChartsSection.CreateForClients(group, id + "c"),
+            ChartsSection.CreateForDatabase(group, id + "d"),
+            StatementsSection.Create(group),
+            OtherMetricsSection.Create(group),
+            ResultsSection.Create(group),
+            SetupSection.Create(group),
         ];
         return $"""
             <article>

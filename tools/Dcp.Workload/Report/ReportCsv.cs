@@ -10,18 +10,18 @@ namespace Dcp.Workload.Report;
 internal static class ReportCsv
 {
     /// <summary>A line for each operation of each run.</summary>
-    public static string Operations(IReadOnlyList<RunGroup> groups)
+    public static string FormatOperations(IReadOnlyList<RunGroup> groups)
     {
         StringBuilder text = new(
             "workload,target,round,run,connections,partial,operation,count,ops_s,mean_ms,p50_ms,p90_ms,p95_ms,p99_ms,max_ms\r\n"
         );
-        foreach (var (group, target, run, round) in Runs(groups))
+        foreach (var (group, target, run, round) in EnumerateRuns(groups))
         {
-            var seconds = RunFigures.Seconds(run);
-            foreach (var one in (OperationResult[])[.. run.Operations, run.Connect])
+            var seconds = RunMetrics.Seconds(run);
+            foreach (var operation in (OperationResult[])[.. run.Operations, run.Connect])
             {
-                var rate = seconds > 0 ? Math.Round(one.Count / seconds, 3) : 0;
-                Line(
+                var rate = seconds > 0 ? Math.Round(operation.Count / seconds, 3) : 0;
+                AppendLine(
                     text,
                     group.Workload,
                     target.Name,
@@ -29,15 +29,15 @@ internal static class ReportCsv
                     run.RunName,
                     run.Connections,
                     run.Partial ?? "",
-                    one.Id,
-                    one.Count,
+                    operation.Id,
+                    operation.Count,
                     rate,
-                    Ms(one.MeanMs),
-                    Ms(one.P50Ms),
-                    Ms(one.P90Ms),
-                    Ms(one.P95Ms),
-                    Ms(one.P99Ms),
-                    Ms(one.MaxMs)
+                    RoundMs(operation.MeanMs),
+                    RoundMs(operation.P50Ms),
+                    RoundMs(operation.P90Ms),
+                    RoundMs(operation.P95Ms),
+                    RoundMs(operation.P99Ms),
+                    RoundMs(operation.MaxMs)
                 );
             }
         }
@@ -46,15 +46,15 @@ internal static class ReportCsv
     }
 
     /// <summary>A line for each sampled value.</summary>
-    public static string Samples(IReadOnlyList<RunGroup> groups)
+    public static string FormatSamples(IReadOnlyList<RunGroup> groups)
     {
         StringBuilder text = new("workload,target,round,second,metric,unit,value\r\n");
-        foreach (var (group, target, run, round) in Runs(groups))
+        foreach (var (group, target, run, round) in EnumerateRuns(groups))
         {
             foreach (var sample in run.Samples)
             {
                 foreach (var (key, value) in sample.Values)
-                    Line(
+                    AppendLine(
                         text,
                         group.Workload,
                         target.Name,
@@ -71,9 +71,9 @@ internal static class ReportCsv
     }
 
     /// <summary>Rounded to microseconds, the precision of the measurement.</summary>
-    private static double Ms(double value) => Math.Round(value, 3);
+    private static double RoundMs(double value) => Math.Round(value, 3);
 
-    private static IEnumerable<(RunGroup Group, TargetRuns Target, RunResult Run, int Round)> Runs(
+    private static IEnumerable<(RunGroup Group, TargetRuns Target, RunResult Run, int Round)> EnumerateRuns(
         IReadOnlyList<RunGroup> groups
     ) =>
         from @group in groups
@@ -81,13 +81,13 @@ internal static class ReportCsv
         from numbered in target.Rounds.Select((run, index) => (run, index))
         select (@group, target, numbered.run, numbered.index + 1);
 
-    private static void Line(StringBuilder text, params ReadOnlySpan<object> cells)
+    private static void AppendLine(StringBuilder text, params ReadOnlySpan<object> cells)
     {
         for (var index = 0; index < cells.Length; index++)
         {
             if (index > 0)
                 text.Append(',');
-            text.Append(CsvField.OfText(Convert.ToString(cells[index], CultureInfo.InvariantCulture) ?? ""));
+            text.Append(CsvField.EscapeText(Convert.ToString(cells[index], CultureInfo.InvariantCulture) ?? ""));
         }
 
         text.Append("\r\n");

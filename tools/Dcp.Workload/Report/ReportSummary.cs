@@ -5,14 +5,14 @@ namespace Dcp.Workload.Report;
 /// <summary>The contents of <c>report.json</c>. Latencies are medians across rounds, in milliseconds.</summary>
 internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
 {
-    public static ReportSummary Of(IReadOnlyList<RunGroup> groups) => new([.. groups.Select(Describe)]);
+    public static ReportSummary From(IReadOnlyList<RunGroup> groups) => new([.. groups.Select(Describe)]);
 
     private static Group Describe(RunGroup group) =>
         new(
             group.Workload,
             group.Baseline.Rounds[0].ServerVersion,
-            group.Differences(),
-            Findings.All(group),
+            group.GetDifferences(),
+            Findings.DescribeAll(group),
             [.. group.Targets.Select(target => Describe(group, target))]
         );
 
@@ -22,20 +22,20 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
             target.Name,
             [.. target.Rounds.Select(run => run.RunName)],
             target.Rounds.Any(run => run.Partial is not null),
-            target.Of(run => RunFigures.CyclesPerSecond(run)) ?? default,
-            TimeParts.Of(target.Typical),
+            target.GetStats(run => RunMetrics.CyclesPerSecond(run)) ?? default,
+            TimeParts.From(target.MedianRun),
             [
-                .. target.Operations.Select(one => new Operation(
-                    one.Id,
-                    one.Count,
-                    one.MeanMs,
-                    one.P50Ms,
-                    one.P90Ms,
-                    one.P95Ms,
-                    one.P99Ms,
-                    one.MaxMs,
-                    Improvement(group, target, one.Id),
-                    target == group.Baseline ? null : group.Compare(target, one.Id, figure => figure.MeanMs)
+                .. target.Operations.Select(item => new Operation(
+                    item.Id,
+                    item.Count,
+                    item.MeanMs,
+                    item.P50Ms,
+                    item.P90Ms,
+                    item.P95Ms,
+                    item.P99Ms,
+                    item.MaxMs,
+                    Improvement(group, target, item.Id),
+                    target == group.Baseline ? null : group.Compare(target, item.Id, figure => figure.MeanMs)
                 )),
             ]
         );
@@ -43,8 +43,8 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
 
     private static double? Improvement(RunGroup group, TargetRuns target, string operation) =>
         target != group.Baseline
-        && group.Baseline.Of(operation, one => one.MeanMs) is { Median: > 0 } before
-        && target.Of(operation, one => one.MeanMs) is { } after
+        && group.Baseline.GetStats(operation, item => item.MeanMs) is { Median: > 0 } before
+        && target.GetStats(operation, item => item.MeanMs) is { } after
             ? Math.Round(100 * (before.Median - after.Median) / before.Median, 2)
             : null;
 
@@ -60,7 +60,7 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
         string Name,
         IReadOnlyList<string> Runs,
         bool Partial,
-        Figure CyclesPerSecond,
+        RoundStats CyclesPerSecond,
         TimeParts? CycleMs,
         IReadOnlyList<Operation> Operations
     );

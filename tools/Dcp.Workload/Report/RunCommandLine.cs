@@ -7,7 +7,7 @@ namespace Dcp.Workload.Report;
 internal static class RunCommandLine
 {
     // Maps option names in the result file to command-line options.
-    private static readonly (string Name, string Option)[] Values =
+    private static readonly (string Name, string Option)[] OptionNames =
     [
         ("iterations", "-i"),
         ("duration", "-d"),
@@ -21,7 +21,7 @@ internal static class RunCommandLine
         ("seed", "--seed"),
     ];
 
-    public static string For(RunResult run)
+    public static string Format(RunResult run)
     {
         List<string> words =
         [
@@ -43,7 +43,7 @@ internal static class RunCommandLine
         var isScheduled = run.Options.GetValueOrDefault("schedule", "").Length > 0;
         if (isScheduled)
             words.AddRange(["--schedule", "FILE"]);
-        foreach (var (name, option) in Values)
+        foreach (var (name, option) in OptionNames)
         {
             // The schedule determines the duration.
             if (isScheduled && name == "duration")
@@ -61,12 +61,12 @@ internal static class RunCommandLine
         if (run.Options.GetValueOrDefault("prepare") == "false")
             words.Add("--no-prepare");
         if (run.Arguments.Count > 0)
-            words.AddRange(["--args", Json(run.Arguments)]);
+            words.AddRange(["--args", FormatJson(run.Arguments)]);
         words.AddRange(["--out", "."]);
         return string.Join(' ', words.Select(Quote));
     }
 
-    private static string Json(IReadOnlyDictionary<string, string> arguments)
+    private static string FormatJson(IReadOnlyDictionary<string, string> arguments)
     {
         using MemoryStream stream = new();
         using (Utf8JsonWriter json = new(stream))

@@ -15,9 +15,9 @@ public sealed class RunGroup
     public const string ManagedTarget = "managed";
 
     /// <summary>With fewer samples of an operation, its latency is not reliable.</summary>
-    private const int FewestCompared = 30;
+    private const int MinSamples = 30;
 
-    private RunGroup? _sameWork;
+    private RunGroup? _fixedClientGroup;
 
     private RunGroup(string workload, RunKind kind, string title, RunResult[] runs)
     {
@@ -27,7 +27,7 @@ public sealed class RunGroup
 
         // If there are only control runs, they are treated as ordinary runs.
         var hasControl = runs.Any(run => !run.IsControl);
-        Targets = MakeTargets([.. runs.Where(run => !(hasControl && run.IsControl))]);
+        Targets = CreateTargets([.. runs.Where(run => !(hasControl && run.IsControl))]);
         RunResult[] control = [.. runs.Where(run => hasControl && run.IsControl).OrderBy(run => run.StartTime)];
         Control = control.Length == 0 ? null : new TargetRuns($"{control[0].Target} again", null, 0, control);
     }
@@ -58,16 +58,16 @@ public sealed class RunGroup
     public bool IsCockroach => Baseline.Rounds[0].ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal);
 
     /// <summary>Duration of the longest charted run, which sets the shared time axis.</summary>
-    public double Seconds => Targets.Max(target => RunFigures.Seconds(target.Typical));
+    public double Seconds => Targets.Max(target => RunMetrics.Seconds(target.MedianRun));
 
     /// <summary>
     /// For runs by number of clients: the comparison that ran the same work with a fixed number of clients. It adds a
     /// point to the curve.
     /// </summary>
-    internal RunGroup? SameWork =>
-        _sameWork is { } work
+    internal RunGroup? FixedClientGroup =>
+        _fixedClientGroup is { } work
         && work.Runs.Select(run => run.Connections).Distinct().Count() == 1
-        && OwnWork(work) == OwnWork(this)
+        && GetWorkKey(work) == GetWorkKey(this)
             ? work
             : null;
 
@@ -75,48 +75,59 @@ public sealed class RunGroup
     /// Groups runs by workload and kind, then by target. A target's runs with the same number of connections are its
     /// rounds. Concurrent runs from several load generators are merged.
     /// </summary>
-    public static IReadOnlyList<RunGroup> Make(IEnumerable<RunResult> runs) =>
+    public static IReadOnlyList<RunGroup> CreateAll(IEnumerable<RunResult> runs) =>
         [
-            .. from run in LoadMachines.AddUp([.. runs])
+            .. from run in ConcurrentRuns.MergeAll([.. runs])
             group run by run.Workload into workload
             orderby workload.Min(run => run.StartTime)
-            from part in Connect([.. MakeParts([.. workload])])
+            from part in LinkCurves([.. SplitByKind([.. workload])])
             select part,
         ];
 
-    internal static RunGroup Of(IEnumerable<RunResult> runs)
+    internal static RunGroup From(IEnumerable<RunResult> runs)
     {
         RunResult[] all = [.. runs];
         return new RunGroup(all[0].Workload, RunKind.Work, "", all);
     }
 
     /// <summary>Compares a target with the baseline; null if either has no value.</summary>
-    public Change? Compare(TargetRuns other, Func<RunResult, double?> figure) =>
-        Change.Of(Baseline.Values(figure), other.Values(figure), Noise(figure), DoubtOf(other, CycleId));
+    public Change? Compare(TargetRuns other, Func<RunResult, double?> selector) =>
+        Change.Compare(
+            Baseline.GetValues(selector),
+            other.GetValues(selector),
+            GetNoise(selector),
+            GetDoubt(other, CycleId)
+        );
 
-    public Change? Compare(TargetRuns other, string operation, Func<OperationResult, double> figure)
+    public Change? Compare(TargetRuns other, string operation, Func<OperationResult, double> selector)
     {
-        return Change.Of(Baseline.Values(Value), other.Values(Value), Noise(Value), DoubtOf(other, operation));
+        return Change.Compare(
+            Baseline.GetValues(Value),
+            other.GetValues(Value),
+            GetNoise(Value),
+            GetDoubt(other, operation)
+        );
 
-        double? Value(RunResult run) => TargetRuns.Find(run, operation) is { Count: > 0 } found ? figure(found) : null;
+        double? Value(RunResult run) =>
+            TargetRuns.Find(run, operation) is { Count: > 0 } found ? selector(found) : null;
     }
 
     /// <summary>The baseline's run-to-run variation in a measurement (0.08 is 8 %).</summary>
-    public double Noise(Func<RunResult, double?> figure) =>
-        Change.Spread([.. Baseline.Values(figure), .. Control?.Values(figure) ?? []]);
+    public double GetNoise(Func<RunResult, double?> selector) =>
+        Change.GetVariation([.. Baseline.GetValues(selector), .. Control?.GetValues(selector) ?? []]);
 
     /// <summary>True if a run has too few samples of an operation for a reliable latency.</summary>
-    internal static bool AreFew(IEnumerable<RunResult> runs, string operation) =>
-        runs.Any(run => (TargetRuns.Find(run, operation)?.Count ?? 0) < FewestCompared);
+    internal static bool HasTooFewSamples(IEnumerable<RunResult> runs, string operation) =>
+        runs.Any(run => (TargetRuns.Find(run, operation)?.Count ?? 0) < MinSamples);
 
     /// <summary>Reasons not to compare that do not depend on the measured values.</summary>
-    private Doubt DoubtOf(TargetRuns other, string operation) =>
+    private Doubt GetDoubt(TargetRuns other, string operation) =>
         Baseline.Failures is { AreTooMany: true } || other.Failures is { AreTooMany: true } ? Doubt.Failed
-        : AreFew([.. Baseline.Rounds, .. other.Rounds], operation) ? Doubt.Few
+        : HasTooFewSamples([.. Baseline.Rounds, .. other.Rounds], operation) ? Doubt.Few
         : Doubt.None;
 
     /// <summary>Describes how the runs differ in their setup; empty if they are comparable.</summary>
-    public IReadOnlyList<string> Differences()
+    public IReadOnlyList<string> GetDifferences()
     {
         List<string> differences = [];
         Check("connections", run => $"{run.Connections}");
@@ -125,12 +136,12 @@ public sealed class RunGroup
         foreach (var option in ComparedOptions)
             Check(option, run => run.Options.GetValueOrDefault(option, ""));
 
-        foreach (var name in Runs.SelectMany(run => run.Arguments.Keys).Distinct().Except(OwnArguments))
+        foreach (var name in Runs.SelectMany(run => run.Arguments.Keys).Distinct().Except(IgnoredArguments))
             Check(name, run => run.Arguments.GetValueOrDefault(name, ""));
         foreach (var target in Targets)
         {
             foreach (var run in target.Rounds.Where(run => run.Partial is not null))
-                differences.Add($"{NameOf(target, run)} ended early ({run.Partial})");
+                differences.Add($"{GetRunLabel(target, run)} ended early ({run.Partial})");
         }
 
         return differences;
@@ -139,14 +150,16 @@ public sealed class RunGroup
         {
             string[] values = [.. Runs.Select(value).Distinct()];
             if (values.Length > 1)
-                differences.Add($"{what} {string.Join(" vs. ", values.Select(one => one.Length == 0 ? "none" : one))}");
+                differences.Add(
+                    $"{what} {string.Join(" vs. ", values.Select(text => text.Length == 0 ? "none" : text))}"
+                );
         }
     }
 
     /// <summary>An operation's display name.</summary>
-    public static string Display(string operation) => operation == CycleId ? "cycle" : operation;
+    public static string GetDisplayName(string operation) => operation == CycleId ? "cycle" : operation;
 
-    public static string NameOf(TargetRuns target, RunResult run) =>
+    public static string GetRunLabel(TargetRuns target, RunResult run) =>
         target.Rounds.Count == 1 ? target.Label : $"{target.Label}, round {target.Rounds.ToList().IndexOf(run) + 1}";
 
     private static IReadOnlyList<string> ComparedOptions { get; } =
@@ -167,39 +180,39 @@ public sealed class RunGroup
     /// <summary>
     /// Arguments that are expected to differ: txn_pooling describes the target, and each round has its own seed.
     /// </summary>
-    private static IReadOnlyList<string> OwnArguments { get; } = ["txn_pooling", "random_seed", "default_seed"];
+    private static IReadOnlyList<string> IgnoredArguments { get; } = ["txn_pooling", "random_seed", "default_seed"];
 
-    private static RunGroup[] Connect(RunGroup[] parts)
+    private static RunGroup[] LinkCurves(RunGroup[] parts)
     {
         var work = parts.FirstOrDefault(part => part.Kind == RunKind.Work);
         foreach (var curve in parts.Where(part => part.Kind == RunKind.Clients))
-            curve._sameWork = work;
+            curve._fixedClientGroup = work;
         return parts;
     }
 
-    private static string OwnWork(RunGroup group) => OwnWork(group.Baseline.Rounds[0]);
+    private static string GetWorkKey(RunGroup group) => GetWorkKey(group.Baseline.Rounds[0]);
 
-    private static string OwnWork(RunResult run) =>
-        string.Join(' ', run.Arguments.Where(pair => !OwnArguments.Contains(pair.Key)).Select(pair => $"{pair}"));
+    private static string GetWorkKey(RunResult run) =>
+        string.Join(' ', run.Arguments.Where(pair => !IgnoredArguments.Contains(pair.Key)).Select(pair => $"{pair}"));
 
-    private static IEnumerable<RunGroup> MakeParts(RunResult[] workload) =>
+    private static IEnumerable<RunGroup> SplitByKind(RunResult[] workload) =>
         from run in workload
-        let kind = KindOf(run)
+        let kind = GetKind(run)
         let title = run.Title ?? ""
 
         // Different arguments produce separate curves and rate sections. In a comparison they only cause a warning.
-        let work = kind == RunKind.Work ? "" : OwnWork(run)
+        let work = kind == RunKind.Work ? "" : GetWorkKey(run)
         group run by (kind, title, work) into part
         orderby part.Key.kind, part.Min(run => run.StartTime)
         select new RunGroup(part.First().Workload, part.Key.kind, part.Key.title, [.. part]);
 
-    private static RunKind KindOf(RunResult run) =>
+    private static RunKind GetKind(RunResult run) =>
         run.Options.GetValueOrDefault("schedule", "").Length > 0 ? RunKind.Work
         : run.Levels.Count > 0 ? RunKind.Clients
         : run.Options.GetValueOrDefault("rate", "").Length > 0 ? RunKind.Rate
         : RunKind.Work;
 
-    private static IReadOnlyList<TargetRuns> MakeTargets(RunResult[] runs)
+    private static IReadOnlyList<TargetRuns> CreateTargets(RunResult[] runs)
     {
         (string Target, int Connections)[] keys =
         [

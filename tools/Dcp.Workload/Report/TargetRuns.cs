@@ -7,7 +7,7 @@ namespace Dcp.Workload.Report;
 public sealed class TargetRuns
 {
     /// <summary>The number of distinct target colors.</summary>
-    private const int Colours = 5;
+    private const int ColorCount = 5;
 
     private readonly int _index;
 
@@ -17,10 +17,10 @@ public sealed class TargetRuns
     {
         var suffix = connections is { } count ? $", {Numbers.Whole(count)} connections" : "";
         Name = name + suffix;
-        Label = LabelOf(name) + suffix;
-        Way =
+        Label = GetLabel(name) + suffix;
+        Phrase =
             name == RunGroup.DirectTarget ? $"without a pooler{suffix}"
-            : LabelOf(name) == name ? $"with {Name}"
+            : GetLabel(name) == name ? $"with {Name}"
             : Label;
         _index = index;
         Rounds = rounds;
@@ -28,7 +28,7 @@ public sealed class TargetRuns
         [
             .. rounds[0]
                 .Operations.Select(operation =>
-                    Median(operation.Id, run => Find(run, operation.Id)!, HasAll(operation.Id))
+                    Median(operation.Id, run => Find(run, operation.Id)!, GetRoundsWith(operation.Id))
                 ),
         ];
         Connect = Median(rounds[0].Connect.Id, run => run.Connect, rounds);
@@ -41,10 +41,10 @@ public sealed class TargetRuns
     public string Label { get; }
 
     /// <summary>For sentences: <c>without a pooler</c>, <c>through dcp</c>, <c>with pgbouncer</c>.</summary>
-    public string Way { get; }
+    public string Phrase { get; }
 
     /// <summary>The CSS class that gives the target its color.</summary>
-    public string Role => $"t{_index % Colours}";
+    public string CssClass => $"t{_index % ColorCount}";
 
     /// <summary>In the order in which they ran.</summary>
     public IReadOnlyList<RunResult> Rounds { get; }
@@ -53,7 +53,7 @@ public sealed class TargetRuns
     /// The round with the median throughput. Charts show this one, because the time series of several rounds cannot be
     /// combined.
     /// </summary>
-    public RunResult Typical => Rounds.OrderBy(RunFigures.CyclesPerSecond).ElementAt((Rounds.Count - 1) / 2);
+    public RunResult MedianRun => Rounds.OrderBy(RunMetrics.CyclesPerSecond).ElementAt((Rounds.Count - 1) / 2);
 
     /// <summary>Each operation's statistics, as medians across the rounds.</summary>
     public IReadOnlyList<OperationResult> Operations { get; }
@@ -63,21 +63,21 @@ public sealed class TargetRuns
     public OperationResult? Cycle => Operations.FirstOrDefault(operation => operation.Id == RunGroup.CycleId);
 
     /// <summary>Failures of the worst round; null if no round had any.</summary>
-    public RunFailures? Failures => Rounds.Select(RunFailures.Of).MaxBy(failures => failures?.Share ?? 0);
+    public RunFailures? Failures => Rounds.Select(RunFailures.From).MaxBy(failures => failures?.ErrorRate ?? 0);
 
-    public Figure? Of(Func<RunResult, double?> figure) => Figure.Of(Rounds.Select(figure));
+    public RoundStats? GetStats(Func<RunResult, double?> selector) => RoundStats.From(Rounds.Select(selector));
 
     /// <summary>A measurement's value in each round that has one.</summary>
-    public double[] Values(Func<RunResult, double?> figure) => [.. Rounds.Select(figure).OfType<double>()];
+    public double[] GetValues(Func<RunResult, double?> selector) => [.. Rounds.Select(selector).OfType<double>()];
 
     /// <summary>A statistic of an operation, with its range across the rounds.</summary>
-    public Figure? Of(string operation, Func<OperationResult, double> figure) =>
-        Of(run => Find(run, operation) is { } found ? figure(found) : null);
+    public RoundStats? GetStats(string operation, Func<OperationResult, double> selector) =>
+        GetStats(run => Find(run, operation) is { } found ? selector(found) : null);
 
     internal static OperationResult? Find(RunResult run, string id) =>
         run.Operations.FirstOrDefault(operation => operation.Id == id);
 
-    private static string LabelOf(string name) =>
+    private static string GetLabel(string name) =>
         name switch
         {
             RunGroup.ManagedTarget or "dcp" => "through dcp",
@@ -96,20 +96,20 @@ public sealed class TargetRuns
             : new OperationResult(
                 id,
                 all[0].Threads,
-                (long)Middle(one => one.Count),
-                Middle(one => one.MeanMs),
-                Middle(one => one.P50Ms),
-                Middle(one => one.P90Ms),
-                Middle(one => one.P95Ms),
-                Middle(one => one.P99Ms),
-                Middle(one => one.MaxMs),
+                (long)MedianOf(item => item.Count),
+                MedianOf(item => item.MeanMs),
+                MedianOf(item => item.P50Ms),
+                MedianOf(item => item.P90Ms),
+                MedianOf(item => item.P95Ms),
+                MedianOf(item => item.P99Ms),
+                MedianOf(item => item.MaxMs),
                 "",
-                all.Any(one => one.Skipped is null) ? null : (long)Middle(one => one.Skipped!.Value)
+                all.Any(item => item.Skipped is null) ? null : (long)MedianOf(item => item.Skipped!.Value)
             );
 
-        double Middle(Func<OperationResult, double> figure) =>
-            Figure.Of(all.Select(one => (double?)figure(one)))!.Value.Median;
+        double MedianOf(Func<OperationResult, double> selector) =>
+            RoundStats.From(all.Select(item => (double?)selector(item)))!.Value.Median;
     }
 
-    private RunResult[] HasAll(string operation) => [.. Rounds.Where(run => Find(run, operation) is not null)];
+    private RunResult[] GetRoundsWith(string operation) => [.. Rounds.Where(run => Find(run, operation) is not null)];
 }

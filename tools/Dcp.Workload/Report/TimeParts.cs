@@ -26,9 +26,9 @@ internal sealed record TimeParts(
 )
 {
     /// <summary>Null for a run without cycles.</summary>
-    public static TimeParts? Of(RunResult run)
+    public static TimeParts? From(RunResult run)
     {
-        if (RunFigures.Cycle(run) is not { Count: > 0 } cycle)
+        if (RunMetrics.Cycle(run) is not { Count: > 0 } cycle)
             return null;
         double counted = cycle.Count;
         var operations =
@@ -36,7 +36,7 @@ internal sealed record TimeParts(
                 .Sum(operation => operation.Count * operation.MeanMs) / counted;
 
         // The pooler and the database also count the cycles that began during the warm-up.
-        var cycles = RunFigures.CyclesDone(run);
+        var cycles = RunMetrics.CompletedCycles(run);
         double? execution =
             run.Statements.Count > 0
                 ? Math.Min(operations, run.Statements.Sum(statement => statement.TotalMs) / cycles)
@@ -44,17 +44,17 @@ internal sealed record TimeParts(
 
         // The integral of waiting sessions is in session-seconds. An explicit COMMIT is already included in the
         // execution time.
-        var isStatement = RunFigures.Mean(run, MetricTable.CommitMean) is not null;
+        var isStatement = RunMetrics.Mean(run, MetricTable.CommitMean) is not null;
         double? commit =
             !isStatement
             && execution is { } executed
-            && RunFigures.Integral(run, MetricTable.WaitingForCommit) is { } waiting
+            && RunMetrics.Integral(run, MetricTable.WaitingForCommit) is { } waiting
                 ? Math.Min(operations - executed, 1000 * waiting / cycles)
                 : null;
 
         // Older result files include the waits of the whole warm-up, which could exceed the cycle time.
         var left = operations - (execution ?? 0) - (commit ?? 0);
-        double? wait = run.PoolWait is { } known ? Math.Min(left, known.TotalMs / cycles) : null;
+        double? wait = run.PoolWait is { } poolWait ? Math.Min(left, poolWait.TotalMs / cycles) : null;
         return new TimeParts(
             run.Connect.Count * run.Connect.MeanMs / counted,
             Math.Max(0, cycle.MeanMs - operations),

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Report;
 internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant> Variants)
 {
     // Workload name suffixes and their display names.
-    private static readonly (string Suffix, string Name)[] Known =
+    private static readonly (string Suffix, string Name)[] KnownVariants =
     [
         ("-jsonb", "JSONB"),
         ("-jsonb-manual", "JSONB without its index"),
@@ -15,14 +15,14 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
 
     /// <summary>Finds the workloads that ran in more than one variant.</summary>
     public static IEnumerable<VariantComparison> Find(IReadOnlyList<RunGroup> groups) =>
-        from one in groups
-        where one.Kind == RunKind.Work
-        from known in Known
-        where one.Workload.EndsWith(known.Suffix, StringComparison.Ordinal)
-        group new Variant(known.Name, one) by one.Workload[..^known.Suffix.Length] into variants
+        from item in groups
+        where item.Kind == RunKind.Work
+        from known in KnownVariants
+        where item.Workload.EndsWith(known.Suffix, StringComparison.Ordinal)
+        group new Variant(known.Name, item) by item.Workload[..^known.Suffix.Length] into variants
         where variants.Count() > 1
         select new VariantComparison([
-            .. variants.OrderBy(variant => Array.FindIndex(Known, known => known.Name == variant.Name)),
+            .. variants.OrderBy(variant => Array.FindIndex(KnownVariants, known => known.Name == variant.Name)),
         ]);
 
     /// <summary>Targets on which at least two variants ran.</summary>
@@ -30,18 +30,18 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
         Variants
             .SelectMany(variant => variant.Group.Targets.Select(target => target.Label))
             .GroupBy(label => label)
-            .Where(same => same.Count() > 1)
-            .Select(same => same.Key);
+            .Where(grouping => grouping.Count() > 1)
+            .Select(grouping => grouping.Key);
 
     /// <summary>Compares a variant with the first one on the same target.</summary>
-    public static Change? Compare(Variant first, Variant other, string target, Func<RunResult, double?> figure) =>
-        first.On(target) is { } before && other.On(target) is { } after
-            ? Change.Of(before.Values(figure), after.Values(figure), first.Group.Noise(figure))
+    public static Change? Compare(Variant first, Variant other, string target, Func<RunResult, double?> selector) =>
+        first.FindTarget(target) is { } before && other.FindTarget(target) is { } after
+            ? Change.Compare(before.GetValues(selector), after.GetValues(selector), first.Group.GetNoise(selector))
             : null;
 
     /// <param name="Name">The display name.</param>
     internal sealed record Variant(string Name, RunGroup Group)
     {
-        public TargetRuns? On(string target) => Group.Targets.FirstOrDefault(one => one.Label == target);
+        public TargetRuns? FindTarget(string target) => Group.Targets.FirstOrDefault(item => item.Label == target);
     }
 }

@@ -3,17 +3,17 @@ namespace Dcp.Workload.Results;
 /// <summary>The failures of a run's worst operation.</summary>
 /// <param name="Operation">The operation with the highest error rate.</param>
 /// <param name="Failed">Number of failures.</param>
-/// <param name="Share">The error rate, from 0 to 1. Retries do not count as separate attempts.</param>
+/// <param name="ErrorRate">The error rate, from 0 to 1. Retries do not count as separate attempts.</param>
 /// <param name="Example">The operation's most frequent error.</param>
-public sealed record RunFailures(string Operation, long Failed, double Share, ErrorCount Example)
+public sealed record RunFailures(string Operation, long Failed, double ErrorRate, ErrorCount Example)
 {
     /// <summary>At or above this error rate, the latencies of the successful operations are unreliable.</summary>
-    public const double Tolerable = 0.01;
+    public const double MaxErrorRate = 0.01;
 
-    public bool AreTooMany => Share >= Tolerable;
+    public bool AreTooMany => ErrorRate >= MaxErrorRate;
 
     /// <summary>Null if nothing failed. Failed connection attempts do not count.</summary>
-    public static RunFailures? Of(RunResult run) =>
+    public static RunFailures? From(RunResult run) =>
         (
             from error in run.Errors
             group error by error.Operation into errors
@@ -30,6 +30,6 @@ public sealed record RunFailures(string Operation, long Failed, double Share, Er
     {
         var state = Example.SqlState.StartsWith('-') ? "" : $", SQLSTATE {Example.SqlState}";
         var what = Operation == "__cycle__" ? "cycles" : $"{Operation} operations";
-        return $"{100 * Share:0.#} % of {what} failed ({Failed:N0}: {Example.Example.ReplaceLineEndings(" ")}{state})";
+        return $"{100 * ErrorRate:0.#} % of {what} failed ({Failed:N0}: {Example.Example.ReplaceLineEndings(" ")}{state})";
     }
 }

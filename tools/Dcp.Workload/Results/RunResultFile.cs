@@ -12,10 +12,10 @@ public static class RunResultFile
     public const string Extension = ".run.json";
 
     /// <summary>The only format version that is read or written.</summary>
-    public const int KnownSchema = 1;
+    public const int SchemaVersion = 1;
 
     /// <exception cref="ArgumentException">The name is not a valid run name.</exception>
-    public static string PathFor(string directory, string runName)
+    public static string GetPath(string directory, string runName)
     {
         if (!IsValidName(runName))
             throw new ArgumentException(
@@ -30,7 +30,7 @@ public static class RunResultFile
         && runName.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
 
     /// <summary>Derives a valid run name prefix from arbitrary text, such as a script's name.</summary>
-    public static string ValidName(string text) =>
+    public static string ToValidName(string text) =>
         string.Concat(text.TrimStart('.').Take(60).Select(c => IsValidName($"a{c}") ? c : '-'));
 
     /// <exception cref="InvalidDataException">
@@ -46,7 +46,7 @@ public static class RunResultFile
                 CheckSchema(document.RootElement, path);
             var result = JsonSerializer.Deserialize(bytes, RunResultJson.Default.RunResult)
                 ?? throw new InvalidDataException($"{path}: not a valid result file: null.");
-            return Complete(result);
+            return FillDefaults(result);
         }
         catch (JsonException e)
         {
@@ -81,7 +81,7 @@ public static class RunResultFile
     }
 
     /// <summary>Lists that older versions did not write are deserialized as null, despite their initializers.</summary>
-    private static RunResult Complete(RunResult read)
+    private static RunResult FillDefaults(RunResult read)
     {
         var levels = read.Levels;
         var samples = read.Samples;
@@ -100,9 +100,9 @@ public static class RunResultFile
     {
         if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("schema", out var schema))
             throw new InvalidDataException($"{path}: not a valid result file: it has no \"schema\".");
-        if (schema.ValueKind != JsonValueKind.Number || !schema.TryGetInt32(out var number) || number != KnownSchema)
+        if (schema.ValueKind != JsonValueKind.Number || !schema.TryGetInt32(out var number) || number != SchemaVersion)
             throw new InvalidDataException(
-                $"{path}: unsupported result file version {schema.GetRawText()} (expected {KnownSchema})."
+                $"{path}: unsupported result file version {schema.GetRawText()} (expected {SchemaVersion})."
             );
     }
 }

@@ -10,8 +10,8 @@ namespace Dcp.Workload.Running;
 /// </summary>
 internal static class LoadSchedule
 {
-    private const int MostPhases = 1000;
-    private const string Form = "connections, cycles per second (- for unlimited), ramp seconds, minutes";
+    private const int MaxPhases = 1000;
+    private const string LineFormat = "connections, cycles per second (- for unlimited), ramp seconds, minutes";
 
     /// <summary>Reads a file with one phase per line.</summary>
     /// <exception cref="BadInputException">The schedule is invalid.</exception>
@@ -26,15 +26,15 @@ internal static class LoadSchedule
             phases.Add(
                 Parse(text)
                     ?? throw new BadInputException(
-                        $"{path}:{index + 1}: invalid phase '{text}'; expected {Form}, such as 64, -, 30, 5"
+                        $"{path}:{index + 1}: invalid phase '{text}'; expected {LineFormat}, such as 64, -, 30, 5"
                     )
             );
         }
 
-        return phases.Count is > 0 and <= MostPhases && phases.Any(phase => phase.Connections > 0)
+        return phases.Count is > 0 and <= MaxPhases && phases.Any(phase => phase.Connections > 0)
             ? phases
             : throw new BadInputException(
-                $"{path}: expected 1 to {MostPhases} phases, at least one with connections; each line has {Form}"
+                $"{path}: expected 1 to {MaxPhases} phases, at least one with connections; each line has {LineFormat}"
             );
     }
 
@@ -42,19 +42,22 @@ internal static class LoadSchedule
     /// The intervals in which a client is active, relative to the start of the run. Adjacent ones are not merged.
     /// </summary>
     /// <param name="number">The client's zero-based number in the whole run.</param>
-    public static IEnumerable<(TimeSpan From, TimeSpan To)> TimesOf(IReadOnlyList<LoadPhase> phases, int number)
+    public static IEnumerable<(TimeSpan From, TimeSpan To)> GetActiveIntervals(
+        IReadOnlyList<LoadPhase> phases,
+        int number
+    )
     {
         var start = TimeSpan.Zero;
         var before = 0;
         foreach (var phase in phases)
         {
             var end = start + phase.Duration;
-            var (was, stays) = (number < before, number < phase.Connections);
-            if (was && stays)
+            var (previousCount, stays) = (number < before, number < phase.Connections);
+            if (previousCount && stays)
                 yield return (start, end);
             else if (stays)
                 yield return (start + (phase.Ramp * ((number - before) / (double)(phase.Connections - before))), end);
-            else if (was && phase.Ramp > TimeSpan.Zero)
+            else if (previousCount && phase.Ramp > TimeSpan.Zero)
                 yield return (start, start + (phase.Ramp * ((before - number) / (double)(before - phase.Connections))));
             (start, before) = (end, phase.Connections);
         }
@@ -66,20 +69,20 @@ internal static class LoadSchedule
         if (
             words.Length != 4
             || !int.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var connections)
-            || connections > RunPlan.MaximumConnections
-            || Number(words[2]) is not { } ramp
-            || Number(words[3]) is not (> 0 and { } minutes)
+            || connections > RunPlan.MaxConnections
+            || ParseNumber(words[2]) is not { } ramp
+            || ParseNumber(words[3]) is not (> 0 and { } minutes)
             || ramp > 60 * minutes
         )
             return null;
-        var rate = words[1] is "-" or "" ? null : Number(words[1]);
-        if (rate is null ? words[1] is not ("-" or "") : rate is <= 0 or > RunPlan.MaximumRate)
+        var rate = words[1] is "-" or "" ? null : ParseNumber(words[1]);
+        if (rate is null ? words[1] is not ("-" or "") : rate is <= 0 or > RunPlan.MaxRate)
             return null;
         return new LoadPhase(connections, rate, TimeSpan.FromSeconds(ramp), TimeSpan.FromMinutes(minutes));
     }
 
     /// <summary>Parses a number up to 604,800 (a week in seconds). Returns null for anything else.</summary>
-    private static double? Number(string text) =>
+    private static double? ParseNumber(string text) =>
         double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
         && number <= 604_800
             ? number

@@ -36,7 +36,7 @@ internal sealed class RunAggregate
     {
         _plan = plan;
         _start = now;
-        _operations = [OperationNames.Cycle, .. plan.Workload.OperationsOf(plan.Arguments)];
+        _operations = [OperationNames.Cycle, .. plan.Workload.GetEnabledOperations(plan.Arguments)];
         _timeline = new TimelineBuilder(_operations, plan.Workers);
         _openConnections = new int[plan.Workers];
         var start = TimeSpan.Zero;
@@ -94,7 +94,7 @@ internal sealed class RunAggregate
         }
     }
 
-    /// <exception cref="OutsideFailedException">The report contains an invalid histogram.</exception>
+    /// <exception cref="ExternalFailureException">The report contains an invalid histogram.</exception>
     public void Add(int worker, WorkerReport report)
     {
         lock (_gate)
@@ -104,12 +104,12 @@ internal sealed class RunAggregate
                 var latencies = Decode(encoded);
                 _totals.Add(operation, latencies);
                 _period.Add(operation, latencies);
-                if (report.Second > WorkerReport.Before)
+                if (report.Second > WorkerReport.BeforeStart)
                     _timeline.Add(report.Second, operation, latencies);
             }
 
-            if (_phases.Count > 0 && report.Second > WorkerReport.Before)
-                PhaseOf(report.Second).Add(report);
+            if (_phases.Count > 0 && report.Second > WorkerReport.BeforeStart)
+                FindPhase(report.Second).Add(report);
             foreach (var (operation, count) in report.Skipped)
                 _skipped[operation] = _skipped.GetValueOrDefault(operation) + count;
             foreach (var error in report.Errors)
@@ -125,7 +125,7 @@ internal sealed class RunAggregate
     }
 
     /// <summary>Records that a worker exited without a final report.</summary>
-    public void Leave(int worker)
+    public void OnWorkerLost(int worker)
     {
         lock (_gate)
         {
@@ -134,7 +134,7 @@ internal sealed class RunAggregate
         }
     }
 
-    public RunProgress Progress(DateTimeOffset now)
+    public RunProgress GetProgress(DateTimeOffset now)
     {
         lock (_gate)
         {
@@ -146,7 +146,7 @@ internal sealed class RunAggregate
             IReadOnlyList<PeriodRow>? period = hasPeriodEnded ? EndPeriod(now) : null;
             return new RunProgress(
                 _phase,
-                _plan.RunName(_start),
+                _plan.GetRunName(_start),
                 _start,
                 elapsed,
                 _openConnections.Sum(),
@@ -186,7 +186,7 @@ internal sealed class RunAggregate
         {
             return new RunResult
             {
-                RunName = _plan.RunName(_start),
+                RunName = _plan.GetRunName(_start),
                 Round = _plan.Options.Round,
                 Target = _plan.Options.Target,
                 Title = _plan.Options.Title,
@@ -211,8 +211,8 @@ internal sealed class RunAggregate
                 ],
                 Connect = _totals.ToResult(OperationNames.Connect, _plan.Connections),
                 Lag = _plan.Options.Rate is null ? null : _totals.ToResult(OperationNames.Lag, _plan.Connections),
-                First = Known(OperationNames.First),
-                Late = Known(OperationNames.Late),
+                First = FindResult(OperationNames.FirstCycle),
+                Late = FindResult(OperationNames.TimerDelay),
                 IsControl = _plan.Options.IsControl,
                 Levels = [.. _phases.Select(phase => phase.ToResult(_operations, _start, end))],
                 Errors = _errors.ToList(),
@@ -223,10 +223,10 @@ internal sealed class RunAggregate
         }
     }
 
-    private PhaseTotals PhaseOf(int second) =>
+    private PhaseTotals FindPhase(int second) =>
         _phases.Find(phase => TimeSpan.FromSeconds(second) < phase.End) ?? _phases[^1];
 
-    private OperationResult? Known(string operation) =>
+    private OperationResult? FindResult(string operation) =>
         _totals.Count(operation) > 0 ? _totals.ToResult(operation, _plan.Connections) : null;
 
     private PeriodRow[] EndPeriod(DateTimeOffset now)
@@ -236,7 +236,14 @@ internal sealed class RunAggregate
         [
             .. from operation in _operations.Order(StringComparer.Ordinal)
             let period = _period.ToResult(operation, threads)
-            select PeriodRow.Of(period, _totals.Count(operation), threads, now, now - _start, now - _periodStart),
+            select PeriodRow.FromPeriod(
+                period,
+                _totals.Count(operation),
+                threads,
+                now,
+                now - _start,
+                now - _periodStart
+            ),
         ];
         _period.Reset();
         _periodStart = now;
@@ -252,7 +259,7 @@ internal sealed class RunAggregate
         }
         catch (InvalidDataException e)
         {
-            throw new OutsideFailedException($"a worker reported {e.Message}", e);
+            throw new ExternalFailureException($"a worker reported {e.Message}", e);
         }
     }
 }

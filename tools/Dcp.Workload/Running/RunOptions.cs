@@ -96,16 +96,16 @@ internal sealed record RunOptions
     public IWorkerLauncher? Launcher { get; init; }
 
     /// <summary>Maximum concurrent connection attempts across all workers.</summary>
-    public int OpeningAtOnce { get; init; } = 32;
+    public int MaxConcurrentOpens { get; init; } = 32;
 
     /// <summary>Timeout for opening all connections before the first cycle.</summary>
-    public TimeSpan OpenLimit { get; init; } = TimeSpan.FromMinutes(5);
+    public TimeSpan OpenTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
     /// Grace period for cycles in progress at the end of the run. Cycles that exceed it are abandoned and not counted.
     /// </summary>
-    public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan GracePeriod { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The grace period if the run is interrupted.</summary>
-    public TimeSpan InterruptGrace { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan InterruptGracePeriod { get; init; } = TimeSpan.FromSeconds(2);
 }

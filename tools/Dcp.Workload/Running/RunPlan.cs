@@ -10,10 +10,10 @@ namespace Dcp.Workload.Running;
 /// <summary>Validated run options, with the workload and URIs resolved.</summary>
 internal sealed class RunPlan
 {
-    public const int MaximumWorkers = 256;
-    public const int MaximumConnections = 100_000;
-    public const int MaximumSteps = 100;
-    public const int MaximumRate = 1_000_000;
+    public const int MaxWorkers = 256;
+    public const int MaxConnections = 100_000;
+    public const int MaxSteps = 100;
+    public const int MaxRate = 1_000_000;
 
     private RunPlan(
         RunOptions options,
@@ -30,7 +30,7 @@ internal sealed class RunPlan
         Uri = uri;
         Connections = (int)Math.Min(options.Connections, options.Iterations ?? options.Connections);
         Workers = Math.Min(options.Workers, Connections);
-        Prepare = options.Prepare && !arguments.Has(WorkloadArgument.TransactionPooling);
+        Prepare = options.Prepare && !arguments.IsSet(WorkloadArgument.TransactionPooling);
     }
 
     public RunOptions Options { get; }
@@ -53,7 +53,7 @@ internal sealed class RunPlan
     public string ApplicationName => Options.ApplicationName ?? Workload.Name;
 
     /// <exception cref="BadInputException">An option is invalid.</exception>
-    public static RunPlan Check(RunOptions options)
+    public static RunPlan Create(RunOptions options)
     {
         if (options.Schedule.Count > 0)
         {
@@ -69,17 +69,17 @@ internal sealed class RunPlan
         }
 
         var workload = WorkloadRegistry.Find(options.Workload);
-        var arguments = WorkloadArguments.Check(workload.Arguments, WithSeed(options, workload));
+        var arguments = WorkloadArguments.Validate(workload.Arguments, WithSeed(options, workload));
         var uri = PostgresUri.Parse(options.Uri);
         var console = options.ConsoleUri is null ? null : PostgresUri.ParseConsole(options.ConsoleUri);
-        Require(options.Workers is >= 1 and <= MaximumWorkers, $"workers: must be between 1 and {MaximumWorkers}");
+        Require(options.Workers is >= 1 and <= MaxWorkers, $"workers: must be between 1 and {MaxWorkers}");
         Require(
-            options.Connections is >= 1 and <= MaximumConnections,
-            $"concurrency: must be between 1 and {MaximumConnections}"
+            options.Connections is >= 1 and <= MaxConnections,
+            $"concurrency: must be between 1 and {MaxConnections}"
         );
         Require(
-            options.Steps.Count <= MaximumSteps && options.Steps.All(s => s is >= 1 and <= MaximumConnections),
-            $"steps: expected up to {MaximumSteps} connection counts, each between 1 and {MaximumConnections}"
+            options.Steps.Count <= MaxSteps && options.Steps.All(s => s is >= 1 and <= MaxConnections),
+            $"steps: expected up to {MaxSteps} connection counts, each between 1 and {MaxConnections}"
         );
         Require(
             options.Steps.Count == 0 || (options.Duration is not null && options.Iterations is null),
@@ -91,12 +91,12 @@ internal sealed class RunPlan
             "duration: must be greater than 0 seconds"
         );
         Require(
-            options.Rate is null or (> 0 and <= MaximumRate),
-            $"rate: must be greater than 0 and at most {MaximumRate} cycles per second"
+            options.Rate is null or (> 0 and <= MaxRate),
+            $"rate: must be greater than 0 and at most {MaxRate} cycles per second"
         );
         Require(options.Ramp >= TimeSpan.Zero, "ramp: must not be negative");
         Require(options.WarmUp >= TimeSpan.Zero, "warmup: must not be negative");
-        Require(options.OpenLimit > TimeSpan.Zero, "open-limit: must be greater than 0 seconds");
+        Require(options.OpenTimeout > TimeSpan.Zero, "open-limit: must be greater than 0 seconds");
         Require(
             options.ConnectionLifetime is null || options.ConnectionLifetime > TimeSpan.Zero,
             "conn-duration: must be greater than 0 seconds"
@@ -108,10 +108,10 @@ internal sealed class RunPlan
         return new RunPlan(options, workload, arguments, uri, console);
     }
 
-    public string RunName(DateTimeOffset start) =>
-        Options.RunName ?? $"{RunResultFile.ValidName(Workload.Name)}.{start.UtcDateTime:yyyyMMdd_HHmmss}";
+    public string GetRunName(DateTimeOffset start) =>
+        Options.RunName ?? $"{RunResultFile.ToValidName(Workload.Name)}.{start.UtcDateTime:yyyyMMdd_HHmmss}";
 
-    public WorkerSettings SettingsFor(int index) =>
+    public WorkerSettings CreateWorkerSettings(int index) =>
         new(
             index,
             Workers,
@@ -130,9 +130,9 @@ internal sealed class RunPlan
             Prepare,
             Options.Seed ?? 0,
             Options.Schedule,
-            Options.OpeningAtOnce,
-            Options.Grace,
-            Options.InterruptGrace
+            Options.MaxConcurrentOpens,
+            Options.GracePeriod,
+            Options.InterruptGracePeriod
         );
 
     /// <summary>The options needed to reproduce the run, with durations in seconds.</summary>
@@ -140,11 +140,11 @@ internal sealed class RunPlan
         new Dictionary<string, string>
         {
             ["iterations"] = Options.Iterations?.ToString(CultureInfo.InvariantCulture) ?? "",
-            ["duration"] = Seconds(Options.Duration),
+            ["duration"] = FormatSeconds(Options.Duration),
             ["rate"] = Options.Rate?.ToString(CultureInfo.InvariantCulture) ?? "",
-            ["warmup"] = Seconds(Options.WarmUp),
-            ["ramp"] = Seconds(Options.Ramp),
-            ["conn_duration"] = Seconds(Options.ConnectionLifetime),
+            ["warmup"] = FormatSeconds(Options.WarmUp),
+            ["ramp"] = FormatSeconds(Options.Ramp),
+            ["conn_duration"] = FormatSeconds(Options.ConnectionLifetime),
             ["app_name"] = ApplicationName,
             ["autocommit"] = Options.Autocommit ? "true" : "false",
             ["prepare"] = Prepare ? "true" : "false",
@@ -172,12 +172,12 @@ internal sealed class RunPlan
         return arguments;
     }
 
-    private static string Seconds(TimeSpan? duration) =>
+    private static string FormatSeconds(TimeSpan? duration) =>
         duration?.TotalSeconds.ToString(CultureInfo.InvariantCulture) ?? "";
 
-    private static void Require(bool isAllowed, string complaint)
+    private static void Require(bool isAllowed, string message)
     {
         if (!isAllowed)
-            throw new BadInputException(complaint);
+            throw new BadInputException(message);
     }
 }

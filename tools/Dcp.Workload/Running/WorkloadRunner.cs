@@ -20,7 +20,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
     /// reason.
     /// </returns>
     /// <exception cref="BadInputException">The options are invalid.</exception>
-    /// <exception cref="OutsideFailedException">
+    /// <exception cref="ExternalFailureException">
     /// The database is unreachable or lacks the data, or a worker could not start.
     /// </exception>
     /// <exception cref="OperationCanceledException">Canceled before the run started.</exception>
@@ -43,7 +43,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var name = RunPlan.Check(options).RunName(time.GetUtcNow());
+        var name = RunPlan.Create(options).GetRunName(time.GetUtcNow());
         List<RunResult> levels = [];
         string? partial = null;
         foreach (var connections in options.Steps)
@@ -53,7 +53,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
                 var level = options with { Steps = [], Connections = connections, RunName = name };
                 levels.Add(await RunOneAsync(level, progress, cancellation));
             }
-            catch (OutsideFailedException e) when (levels.Count > 0)
+            catch (ExternalFailureException e) when (levels.Count > 0)
             {
                 partial = $"{connections} connections: {e.Message}";
             }
@@ -66,7 +66,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
                 break;
         }
 
-        return LevelMerge.Merge(levels, options.Steps, partial);
+        return LevelMerger.Merge(levels, options.Steps, partial);
     }
 
     private async Task<RunResult> RunOneAsync(
@@ -75,7 +75,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var plan = RunPlan.Check(options);
+        var plan = RunPlan.Create(options);
         var (version, data) = await ProbeAsync(plan, cancellation);
         await using WorkerGroup workers = new();
         workers.Start(options.Launcher ?? new ProcessLauncher(), plan);
@@ -83,12 +83,12 @@ internal sealed class WorkloadRunner(TimeProvider time)
             ? null
             : new ConsoleSource(plan.Console, plan.Uri.Settings.Database, time);
         if (console is not null)
-            await console.TryAsync(cancellation);
+            await console.VerifyAsync(cancellation);
         Sampler? waits = null;
         try
         {
             RunAggregate aggregate = new(plan, time.GetUtcNow());
-            options.Metrics?.Show(aggregate.Snapshot);
+            options.Metrics?.SetRun(aggregate.Snapshot);
             await OpenAsync(workers, aggregate, options, progress, cancellation);
             var start = time.GetUtcNow();
             aggregate.Begin(start + options.WarmUp);
@@ -98,10 +98,10 @@ internal sealed class WorkloadRunner(TimeProvider time)
             var partial = await run;
             var end = time.GetUtcNow();
             if (partial is not null && aggregate.IsEmpty && !cancellation.IsCancellationRequested)
-                throw new OutsideFailedException(partial);
+                throw new ExternalFailureException(partial);
             if (waits is not null)
                 await waits.StopAsync(start);
-            var result = aggregate.ToResult(end, version, partial) with { PoolWait = console?.WaitSince(start) };
+            var result = aggregate.ToResult(end, version, partial) with { PoolWait = console?.GetWaitSince(start) };
             return data is null
                 ? result
                 : result with
@@ -125,7 +125,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        using CancellationTokenSource limit = new(options.OpenLimit, time);
+        using CancellationTokenSource limit = new(options.OpenTimeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
         var opening = workers.WaitUntilOpenAsync(aggregate, stop.Token);
         await ReportAsync(opening, aggregate, progress);
@@ -135,18 +135,18 @@ internal sealed class WorkloadRunner(TimeProvider time)
             await opening;
             return;
         }
-        catch (OutsideFailedException e)
+        catch (ExternalFailureException e)
         {
             reason = e.Message;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             reason =
-                $"timed out after {options.OpenLimit.TotalSeconds:0.#} s"
+                $"timed out after {options.OpenTimeout.TotalSeconds:0.#} s"
                 + (aggregate.ConnectError is string error ? $"; {error}" : "");
         }
 
-        throw new OutsideFailedException(
+        throw new ExternalFailureException(
             $"{aggregate.OpenConnections} of {aggregate.Connections} connections opened, run not started: {reason}"
         );
     }
@@ -155,7 +155,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
     /// Checks the database and its data before the workers start, so that a problem produces one clear error.
     /// </summary>
     private static Task<(string Version, LoadedData? Data)> ProbeAsync(RunPlan plan, CancellationToken cancellation) =>
-        ConnectionFactory.VisitAsync(
+        ConnectionFactory.WithConnectionAsync(
             plan.Uri,
             plan.ApplicationName,
             plan.Options.Workload,
@@ -180,7 +180,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
             if (await Task.WhenAny(run, tick) == run)
                 return;
             await tick;
-            progress?.Report(aggregate.Progress(time.GetUtcNow()));
+            progress?.Report(aggregate.GetProgress(time.GetUtcNow()));
         }
     }
 }

@@ -10,11 +10,11 @@ namespace Dcp.Workload.Sampling;
 /// <param name="hosts">Number of hosts that the nodes run on.</param>
 internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hosts = 1)
 {
-    private const double Nano = 1e-6;
-    private const double MegaByte = 1.0 / (1024 * 1024);
-    private const string Cpu = "sys_cpu_combined_percent_normalized";
-    private const string Slots = "admission_granter_slots_exhausted_duration_kv";
-    private const string Tokens = "admission_granter_io_tokens_exhausted_duration_kv";
+    private const double MsPerNanosecond = 1e-6;
+    private const double MegabytesPerByte = 1.0 / (1024 * 1024);
+    private const string CpuMetric = "sys_cpu_combined_percent_normalized";
+    private const string SlotsMetric = "admission_granter_slots_exhausted_duration_kv";
+    private const string TokensMetric = "admission_granter_io_tokens_exhausted_duration_kv";
 
     private static readonly string[] Statements =
     [
@@ -29,10 +29,10 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         ("sql_conns", 1, MetricTable.OpenSessions),
         ("sql_statements_active", 1, MetricTable.ActiveSessions),
         ("sql_txns_open", 1, MetricTable.OpenTransactions),
-        ("sys_rss", MegaByte, MetricTable.DatabaseMemory),
-        ("sys_go_allocbytes", MegaByte, MetricTable.GoAllocated),
-        ("sys_cgo_allocbytes", MegaByte, MetricTable.CgoAllocated),
-        ("sql_mem_root_current", MegaByte, MetricTable.SqlMemory),
+        ("sys_rss", MegabytesPerByte, MetricTable.DatabaseMemory),
+        ("sys_go_allocbytes", MegabytesPerByte, MetricTable.GoAllocated),
+        ("sys_cgo_allocbytes", MegabytesPerByte, MetricTable.CgoAllocated),
+        ("sql_mem_root_current", MegabytesPerByte, MetricTable.SqlMemory),
     ];
 
     private static readonly (string Name, string Key)[] Rates =
@@ -60,39 +60,43 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
     ];
 
     private readonly CounterSet _counters = new(time);
-    private readonly Dictionary<string, HistogramGrowth> _histograms = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HistogramDelta> _histograms = new(StringComparer.Ordinal);
 
     /// <param name="version">The server's version string (<c>CockroachDB v25.2.1</c>), for pages that do not contain
     /// it.</param>
     public void Translate(PrometheusText page, string version, IDictionary<string, double> values)
     {
         foreach (var (name, factor, key) in Gauges)
-            values.SetKnown(key, page.Values.TryGetValue(name, out var value) ? value : null, factor);
+            values.SetIfKnown(key, page.Values.TryGetValue(name, out var value) ? value : null, factor);
 
         // Each node reports its own share of the host's CPU, but the disk I/O of the whole host.
-        values.SetKnown(MetricTable.DatabaseCpu, page.Values.TryGetValue(Cpu, out var cpu) ? cpu : null, 100.0 / hosts);
-        var growth = _counters.Update(page.Values);
-        values.SetKnown(MetricTable.Queries, growth.Rate(Statements));
+        values.SetIfKnown(
+            MetricTable.DatabaseCpu,
+            page.Values.TryGetValue(CpuMetric, out var cpu) ? cpu : null,
+            100.0 / hosts
+        );
+        var deltas = _counters.Update(page.Values);
+        values.SetIfKnown(MetricTable.Queries, deltas.Rate(Statements));
         foreach (var (name, key) in Rates)
-            values.SetKnown(key, growth.Rate(name));
+            values.SetIfKnown(key, deltas.Rate(name));
         foreach (var (name, key) in HostRates)
-            values.SetKnown(key, growth.Rate(name), (double)hosts / nodes);
+            values.SetIfKnown(key, deltas.Rate(name), (double)hosts / nodes);
         string[] restarts =
         [
             .. page.Values.Keys.Where(name =>
                 name.StartsWith("txn_restarts_", StringComparison.Ordinal) && IsCounter(name)
             ),
         ];
-        values.SetKnown(MetricTable.Restarts, restarts.Length > 0 ? growth.Rate(restarts) : null);
+        values.SetIfKnown(MetricTable.Restarts, restarts.Length > 0 ? deltas.Rate(restarts) : null);
 
         if (DurationToMs(page.BuildTag ?? version) is { } toMs)
         {
-            values.SetKnown(MetricTable.SlotsExhausted, growth.Rate(Slots), toMs);
-            values.SetKnown(MetricTable.TokensExhausted, growth.Rate(Tokens), toMs);
+            values.SetIfKnown(MetricTable.SlotsExhausted, deltas.Rate(SlotsMetric), toMs);
+            values.SetIfKnown(MetricTable.TokensExhausted, deltas.Rate(TokensMetric), toMs);
         }
 
         foreach (var (name, p50, p99) in Latencies)
-            Percentiles(page, name, p50, p99, values);
+            AddPercentiles(page, name, p50, p99, values);
     }
 
     /// <summary>
@@ -116,7 +120,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
     private static bool IsCounter(string name) =>
         !name.EndsWith("_sum", StringComparison.Ordinal) && !name.EndsWith("_count", StringComparison.Ordinal);
 
-    private void Percentiles(
+    private void AddPercentiles(
         PrometheusText page,
         string name,
         string? p50,
@@ -127,11 +131,11 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodes = 1, int hos
         if (!page.Buckets.TryGetValue(name, out var buckets))
             return;
         if (!_histograms.TryGetValue(name, out var histogram))
-            _histograms[name] = histogram = new HistogramGrowth();
+            _histograms[name] = histogram = new HistogramDelta();
         if (histogram.Update(buckets, 0.5, 0.99) is not { } quantiles)
             return;
         if (p50 is not null)
-            values.SetKnown(p50, quantiles[0], Nano);
-        values.SetKnown(p99, quantiles[1], Nano);
+            values.SetIfKnown(p50, quantiles[0], MsPerNanosecond);
+        values.SetIfKnown(p99, quantiles[1], MsPerNanosecond);
     }
 }

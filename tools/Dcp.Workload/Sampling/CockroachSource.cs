@@ -8,7 +8,7 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal sealed class CockroachSource : ISampleSource
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly HttpClient _http;
     private readonly TimeProvider _time;
@@ -34,8 +34,8 @@ internal sealed class CockroachSource : ISampleSource
 
     public async Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
-        using CancellationTokenSource late = new(AnswerLimit, _time);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, late.Token);
+        using CancellationTokenSource timeout = new(ResponseTimeout, _time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         var texts = await Task.WhenAll(_pages.Select(page => _http.GetStringAsync(page, end.Token)));
         _metrics.Translate(PrometheusText.Parse(string.Join('\n', texts)), _version, values);
     }

@@ -9,10 +9,10 @@ namespace Dcp.Workload.Sampling;
 /// sampling starts and ends, because the query is expensive. Requires the VIEWACTIVITY or VIEWACTIVITYREDACTED
 /// privilege. Not tested against a real node.
 /// </summary>
-internal sealed class CockroachStatements(NpgsqlDataSource data) : SqlSource(data)
+internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSource(dataSource)
 {
-    private const int LongestText = 600;
-    private const int MostStatements = 40;
+    private const int MaxTextLength = 600;
+    private const int MaxStatements = 40;
 
     // The view has mean latencies in seconds. Contention is measured for only a sample of the executions.
     private const string Query = """
@@ -40,37 +40,39 @@ internal sealed class CockroachStatements(NpgsqlDataSource data) : SqlSource(dat
     {
         return
         [
-            .. last.Select(entry => Describe(entry.Key, Grown(entry.Key, entry.Value)))
+            .. last.Select(entry => Describe(entry.Key, Delta(entry.Key, entry.Value)))
                 .Where(statement =>
                     statement.Calls > 0 && !statement.Text.Contains("crdb_internal", StringComparison.Ordinal)
                 )
                 .OrderByDescending(statement => statement.TotalMs)
-                .Take(MostStatements),
+                .Take(MaxStatements),
         ];
 
-        double[] Grown(string text, double[] totals) =>
-            first.TryGetValue(text, out var before) ? [.. totals.Zip(before, (now, then) => now - then)] : totals;
+        double[] Delta(string text, double[] totals) =>
+            first.TryGetValue(text, out var before)
+                ? [.. totals.Zip(before, (now, previous) => now - previous)]
+                : totals;
     }
 
     protected override async Task ReadAsync(
         NpgsqlConnection connection,
         IDictionary<string, double> values,
         CancellationToken cancellation
-    ) => _first ??= await LookAsync(connection, cancellation);
+    ) => _first ??= await QueryAsync(connection, cancellation);
 
     protected override async Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
-        _last = await LookAsync(connection, cancellation);
+        _last = await QueryAsync(connection, cancellation);
 
     private static StatementActivity Describe(string text, double[] totals) =>
         new(
-            text.Length <= LongestText ? text : text[..LongestText] + " …",
+            text.Length <= MaxTextLength ? text : text[..MaxTextLength] + " …",
             (long)totals[0],
             Math.Round(1000 * totals[1], 3),
             (long)Math.Round(totals[2]),
             Math.Round(1000 * totals[3], 3)
         );
 
-    private static async Task<Dictionary<string, double[]>> LookAsync(
+    private static async Task<Dictionary<string, double[]>> QueryAsync(
         NpgsqlConnection connection,
         CancellationToken cancellation
     ) =>

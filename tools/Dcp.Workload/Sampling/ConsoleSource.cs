@@ -10,7 +10,7 @@ namespace Dcp.Workload.Sampling;
 internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvider time) : ISampleSource
 {
     private const string ConsoleDatabase = "pgbouncer";
-    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstResponseTimeout = TimeSpan.FromSeconds(10);
 
     private readonly List<Reading> _readings = [];
     private SimpleQueryClient? _client;
@@ -21,11 +21,11 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     private double _lastAssignments;
 
     /// <summary>Queries once to verify that the URI leads to an admin console.</summary>
-    /// <exception cref="OutsideFailedException">The console cannot be reached or does not answer.</exception>
-    public async Task TryAsync(CancellationToken cancellation)
+    /// <exception cref="ExternalFailureException">The console cannot be reached or does not answer.</exception>
+    public async Task VerifyAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(FirstAnswerLimit);
+        limit.CancelAfter(FirstResponseTimeout);
         try
         {
             await ReadAsync(new Dictionary<string, double>(), limit.Token);
@@ -33,14 +33,14 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
-            throw new OutsideFailedException($"cannot query the console {uri.WithoutPassword}: {e.Message}", e);
+            throw new ExternalFailureException($"cannot query the console {uri.WithoutPassword}: {e.Message}", e);
         }
     }
 
     /// <summary>
     /// The pool wait since <paramref name="start"/>, which excludes the warm-up; null with fewer than two readings.
     /// </summary>
-    public PoolWait? WaitSince(DateTimeOffset start)
+    public PoolWait? GetWaitSince(DateTimeOffset start)
     {
         if (_readings.Count < 2)
             return null;
@@ -87,13 +87,13 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
 
     internal void ReadPools(IReadOnlyList<IReadOnlyDictionary<string, string>> rows, IDictionary<string, double> values)
     {
-        IReadOnlyDictionary<string, string>[] pools = [.. rows.Where(IsOfADatabase)];
-        values[MetricTable.PoolerClientsActive] = pools.Sum(pool => Number(pool, "cl_active"));
-        values[MetricTable.PoolerClientsWaiting] = pools.Sum(pool => Number(pool, "cl_waiting"));
-        values[MetricTable.PoolerServersActive] = pools.Sum(pool => Number(pool, "sv_active"));
-        values[MetricTable.PoolerServersIdle] = pools.Sum(pool => Number(pool, "sv_idle"));
+        IReadOnlyDictionary<string, string>[] pools = [.. rows.Where(IsSampledDatabase)];
+        values[MetricTable.PoolerClientsActive] = pools.Sum(pool => ParseNumber(pool, "cl_active"));
+        values[MetricTable.PoolerClientsWaiting] = pools.Sum(pool => ParseNumber(pool, "cl_waiting"));
+        values[MetricTable.PoolerServersActive] = pools.Sum(pool => ParseNumber(pool, "sv_active"));
+        values[MetricTable.PoolerServersIdle] = pools.Sum(pool => ParseNumber(pool, "sv_idle"));
         var maxWait = pools
-            .Select(pool => (1000 * Number(pool, "maxwait")) + (Number(pool, "maxwait_us") / 1000))
+            .Select(pool => (1000 * ParseNumber(pool, "maxwait")) + (ParseNumber(pool, "maxwait_us") / 1000))
             .DefaultIfEmpty()
             .Max();
         values[MetricTable.PoolerMaxWait] = _maxWaitMs = maxWait;
@@ -103,28 +103,28 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     {
         double wait = 0;
         double assignments = 0;
-        foreach (var row in rows.Where(IsOfADatabase))
+        foreach (var row in rows.Where(IsSampledDatabase))
         {
-            wait += Number(row, "total_wait_time");
+            wait += ParseNumber(row, "total_wait_time");
 
             // PgBouncer counts assignments since 1.23; in transaction pooling each transaction is one.
-            assignments += Number(
+            assignments += ParseNumber(
                 row,
                 row.ContainsKey("total_server_assignment_count") ? "total_server_assignment_count" : "total_xact_count"
             );
         }
 
-        _wait += Grown(wait, ref _lastWait);
-        _assignments += Grown(assignments, ref _lastAssignments);
+        _wait += Delta(wait, ref _lastWait);
+        _assignments += Delta(assignments, ref _lastAssignments);
         _readings.Add(new Reading(time.GetUtcNow(), _wait, _assignments, _maxWaitMs));
     }
 
     /// <summary>A counter that decreased has been reset, for example by a restart of the pooler.</summary>
-    private static double Grown(double total, ref double last)
+    private static double Delta(double total, ref double last)
     {
-        var grown = total >= last ? total - last : total;
+        var delta = total >= last ? total - last : total;
         last = total;
-        return grown;
+        return delta;
     }
 
     private void Close()
@@ -133,11 +133,11 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
         _client = null;
     }
 
-    private bool IsOfADatabase(IReadOnlyDictionary<string, string> row) =>
+    private bool IsSampledDatabase(IReadOnlyDictionary<string, string> row) =>
         row.GetValueOrDefault("database") is { } name
         && (database is null ? name != ConsoleDatabase : name == database);
 
-    private static double Number(IReadOnlyDictionary<string, string> row, string column) =>
+    private static double ParseNumber(IReadOnlyDictionary<string, string> row, string column) =>
         double.TryParse(row.GetValueOrDefault(column), NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             ? value
             : 0;

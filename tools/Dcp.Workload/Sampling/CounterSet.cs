@@ -9,17 +9,17 @@ internal sealed class CounterSet(TimeProvider time)
     private long _lastTime;
 
     /// <summary>Returns the increase since the last reading.</summary>
-    public CounterGrowth Update(IReadOnlyDictionary<string, double> totals)
+    public CounterDeltas Update(IReadOnlyDictionary<string, double> totals)
     {
         var now = time.GetTimestamp();
-        Dictionary<string, double> growth = new(StringComparer.Ordinal);
+        Dictionary<string, double> deltas = new(StringComparer.Ordinal);
         foreach (var (name, total) in totals)
         {
             if (_last.TryGetValue(name, out var before) && total >= before)
-                growth[name] = total - before;
+                deltas[name] = total - before;
         }
 
-        CounterGrowth result = new(time.GetElapsedTime(_lastTime, now).TotalSeconds, growth);
+        CounterDeltas result = new(time.GetElapsedTime(_lastTime, now).TotalSeconds, deltas);
         _last = totals;
         _lastTime = now;
         return result;
@@ -27,19 +27,19 @@ internal sealed class CounterSet(TimeProvider time)
 }
 
 /// <summary>The increase of counters between two readings.</summary>
-internal sealed class CounterGrowth(double seconds, IReadOnlyDictionary<string, double> growth)
+internal sealed class CounterDeltas(double seconds, IReadOnlyDictionary<string, double> deltas)
 {
     /// <summary>Combined increase per second; null if any of the counters is unknown.</summary>
     public double? Rate(params IEnumerable<string> names) =>
-        seconds > 0 && names.All(growth.ContainsKey) ? names.Sum(name => growth[name]) / seconds : null;
+        seconds > 0 && names.All(deltas.ContainsKey) ? names.Sum(name => deltas[name]) / seconds : null;
 
     /// <summary>
     /// Increase of one counter divided by that of another (a mean); null if the latter did not change.
     /// </summary>
-    public double? Each(string total, string count) =>
-        growth.TryGetValue(total, out var grown) && growth.TryGetValue(count, out var steps) && steps > 0
-            ? grown / steps
+    public double? Ratio(string total, string count) =>
+        deltas.TryGetValue(total, out var delta) && deltas.TryGetValue(count, out var countDelta) && countDelta > 0
+            ? delta / countDelta
             : null;
 
-    public double? Of(string name) => growth.TryGetValue(name, out var grown) ? grown : null;
+    public double? Get(string name) => deltas.TryGetValue(name, out var delta) ? delta : null;
 }

@@ -8,10 +8,10 @@ internal static class HostDescription
     public static string Read()
     {
         List<string> parts = [$"{Environment.ProcessorCount} cores"];
-        if (Field("/proc/cpuinfo", "model name") is { } model)
+        if (ReadField("/proc/cpuinfo", "model name") is { } model)
             parts.Add(model);
         if (
-            Field("/proc/meminfo", "MemTotal") is { } memory
+            ReadField("/proc/meminfo", "MemTotal") is { } memory
             && long.TryParse(memory.Split(' ')[0], NumberStyles.None, CultureInfo.InvariantCulture, out var kb)
         )
         {
@@ -22,7 +22,7 @@ internal static class HostDescription
         return string.Join(", ", parts);
     }
 
-    private static string? Field(string file, string name) =>
+    private static string? ReadField(string file, string name) =>
         !File.Exists(file)
             ? null
             : File.ReadLines(file)

@@ -22,8 +22,8 @@ internal sealed class HostSource : ISampleSource
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
         var now = _proc.HostTicks();
-        if (now is { } present && _last is { } before && present.Total > before.Total)
-            values[MetricTable.HostCpu] = 100.0 * (present.Busy - before.Busy) / (present.Total - before.Total);
+        if (now is { } current && _last is { } before && current.Total > before.Total)
+            values[MetricTable.HostCpu] = 100.0 * (current.Busy - before.Busy) / (current.Total - before.Total);
         _last = now;
 
         Dictionary<string, double> totals = [];
@@ -31,12 +31,12 @@ internal sealed class HostSource : ISampleSource
             (totals["reads"], totals["writes"]) = (disks.Reads, disks.Writes);
         if (_proc.CpuPressureMicroseconds() is { } pressure)
             totals["pressure"] = pressure;
-        var growth = _counters.Update(totals);
-        values.SetKnown(MetricTable.DiskReads, growth.Rate("reads"));
-        values.SetKnown(MetricTable.DiskWrites, growth.Rate("writes"));
+        var deltas = _counters.Update(totals);
+        values.SetIfKnown(MetricTable.DiskReads, deltas.Rate("reads"));
+        values.SetIfKnown(MetricTable.DiskWrites, deltas.Rate("writes"));
 
         // Converts microseconds per second to percent.
-        values.SetKnown(MetricTable.HostCpuPressure, growth.Rate("pressure"), 1e-4);
+        values.SetIfKnown(MetricTable.HostCpuPressure, deltas.Rate("pressure"), 1e-4);
         return Task.CompletedTask;
     }
 

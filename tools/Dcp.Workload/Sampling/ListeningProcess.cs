@@ -7,7 +7,7 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal static class ListeningProcess
 {
-    private const string Listening = "0A";
+    private const string ListenState = "0A";
 
     /// <summary>
     /// Returns the listener's process ID; null if none is visible. If there are several, returns the lowest, which is
@@ -17,8 +17,8 @@ internal static class ListeningProcess
     {
         HashSet<string> sockets =
         [
-            .. Sockets(Path.Combine(root, "net/tcp"), port),
-            .. Sockets(Path.Combine(root, "net/tcp6"), port),
+            .. FindSockets(Path.Combine(root, "net/tcp"), port),
+            .. FindSockets(Path.Combine(root, "net/tcp6"), port),
         ];
         if (sockets.Count == 0)
             return null;
@@ -28,27 +28,27 @@ internal static class ListeningProcess
                 .EnumerateDirectories(root)
                 .Select(Path.GetFileName)
                 .Where(name => name!.All(char.IsAsciiDigit))
-                .Where(name => Holds(Path.Combine(root, name!, "fd"), sockets))
+                .Where(name => HasSocket(Path.Combine(root, name!, "fd"), sockets))
                 .Select(name => int.Parse(name!, CultureInfo.InvariantCulture)),
         ];
         return holders.Length == 0 ? null : holders.Min();
     }
 
-    private static IEnumerable<string> Sockets(string file, int port)
+    private static IEnumerable<string> FindSockets(string file, int port)
     {
         if (!File.Exists(file))
             yield break;
-        var ending = $":{port:X4}";
+        var suffix = $":{port:X4}";
         foreach (var line in File.ReadLines(file).Skip(1))
         {
             // sl local remote state queues timer retransmit uid timeout inode
             var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (fields.Length > 9 && fields[3] == Listening && fields[1].EndsWith(ending, StringComparison.Ordinal))
+            if (fields.Length > 9 && fields[3] == ListenState && fields[1].EndsWith(suffix, StringComparison.Ordinal))
                 yield return $"socket:[{fields[9]}]";
         }
     }
 
-    private static bool Holds(string directory, HashSet<string> sockets)
+    private static bool HasSocket(string directory, HashSet<string> sockets)
     {
         try
         {

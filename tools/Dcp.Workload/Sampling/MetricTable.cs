@@ -21,7 +21,7 @@ internal static class MetricTable
     public static readonly string FailedSessions = Add("db.sessions.failed.rate", "/s");
 
     /// <summary>Active sessions in excess of the number of cores.</summary>
-    public static readonly string BeyondCores = Add("db.sessions.beyond_cores", "");
+    public static readonly string SessionsBeyondCores = Add("db.sessions.beyond_cores", "");
 
     /// <summary>Active sessions waiting for a lock (Lock).</summary>
     public static readonly string WaitsLock = Add("db.waits.lock", "");
@@ -116,9 +116,9 @@ internal static class MetricTable
 internal static class MetricValues
 {
     /// <summary>Sets a metric only if the value is known and finite.</summary>
-    public static void SetKnown(this IDictionary<string, double> values, string key, double? value, double factor = 1)
+    public static void SetIfKnown(this IDictionary<string, double> values, string key, double? value, double factor = 1)
     {
-        if (value is { } known && double.IsFinite(known))
-            values[key] = known * factor;
+        if (value is { } number && double.IsFinite(number))
+            values[key] = number * factor;
     }
 }

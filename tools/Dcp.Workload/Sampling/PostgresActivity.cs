@@ -26,7 +26,7 @@ internal sealed class PostgresActivity(int? cores)
         """;
 
     // query_id is null if compute_query_id is off.
-    private const string LockWaits = """
+    private const string LockWaitsQuery = """
         select query_id, count(*) from pg_stat_activity
         where state = 'active' and wait_event_type = 'Lock' and query_id is not null and datname = current_database()
         group by query_id
@@ -40,9 +40,9 @@ internal sealed class PostgresActivity(int? cores)
     )
     {
         await ReadSessionsAsync(connection, values, cancellation);
-        if (!statements.IsOpen || values[MetricTable.WaitingForLock] == 0)
+        if (!statements.IsAvailable || values[MetricTable.WaitingForLock] == 0)
             return;
-        var waits = await connection.ReadAsync(LockWaits, row => (row.GetInt64(0), row.GetInt64(1)), cancellation);
+        var waits = await connection.ReadAsync(LockWaitsQuery, row => (row.GetInt64(0), row.GetInt64(1)), cancellation);
         foreach (var (statement, sessions) in waits)
             statements.AddLockWaits(statement, sessions);
     }
@@ -75,7 +75,7 @@ internal sealed class PostgresActivity(int? cores)
         foreach (var (key, count) in keys.Zip(counts[0]))
             values[key] = count;
         values[MetricTable.WaitsLock] = values[MetricTable.WaitingForLock];
-        if (cores is { } known)
-            values[MetricTable.BeyondCores] = Math.Max(0, values[MetricTable.ActiveSessions] - known);
+        if (cores is { } coreCount)
+            values[MetricTable.SessionsBeyondCores] = Math.Max(0, values[MetricTable.ActiveSessions] - coreCount);
     }
 }

@@ -11,36 +11,36 @@ namespace Dcp.Workload.Sampling;
 internal sealed class PostgresCounters(TimeProvider time)
 {
     // Since 14: sessions and pg_stat_wal.
-    private const string Common = """
+    private const string CommonColumns = """
         d.xact_commit + d.xact_rollback as transactions, d.sessions, d.deadlocks, d.temp_bytes, d.blks_read, d.blk_read_time,
         current_setting('track_io_timing')::bool as timed, current_setting('track_wal_io_timing')::bool as wal_timed
         """;
 
     // Versions before 16 have no pg_stat_io: reads are counted by database, writes by the process that wrote.
-    private const string Views14 = $"""
-        select {Common}, d.blks_read as reads, b.buffers_checkpoint + b.buffers_clean + b.buffers_backend + w.wal_write as writes,
+    private const string Query14 = $"""
+        select {CommonColumns}, d.blks_read as reads, b.buffers_checkpoint + b.buffers_clean + b.buffers_backend + w.wal_write as writes,
             b.buffers_backend as session_writes, w.wal_sync as syncs, w.wal_sync_time as sync_time
         from pg_stat_database d, pg_stat_bgwriter b, pg_stat_wal w where d.datname = current_database()
         """;
 
-    private const string Views16 = $"""
-        select {Common}, i.reads, i.writes + w.wal_write as writes, i.session_writes, w.wal_sync as syncs, w.wal_sync_time as sync_time
-        from pg_stat_database d, pg_stat_wal w, ({Io}) i where d.datname = current_database()
+    private const string Query16 = $"""
+        select {CommonColumns}, i.reads, i.writes + w.wal_write as writes, i.session_writes, w.wal_sync as syncs, w.wal_sync_time as sync_time
+        from pg_stat_database d, pg_stat_wal w, ({IoQuery}) i where d.datname = current_database()
         """;
 
     // Since 18, pg_stat_io includes WAL, and one read or write can span many blocks, so blocks are derived from bytes.
-    private const string Views18 = $"""
-        select {Common}, i.reads, i.writes, i.session_writes, i.syncs, i.sync_time
-        from pg_stat_database d, ({Io18}) i where d.datname = current_database()
+    private const string Query18 = $"""
+        select {CommonColumns}, i.reads, i.writes, i.session_writes, i.syncs, i.sync_time
+        from pg_stat_database d, ({IoQuery18}) i where d.datname = current_database()
         """;
 
-    private const string Io = """
+    private const string IoQuery = """
         select sum(reads) as reads, sum(writes) as writes,
             sum(writes) filter (where backend_type = 'client backend' and object = 'relation') as session_writes
         from pg_stat_io
         """;
 
-    private const string Io18 = """
+    private const string IoQuery18 = """
         select sum(read_bytes) / min(block_size) as reads, sum(write_bytes) / min(block_size) as writes,
             sum(write_bytes) filter (where backend_type = 'client backend' and object = 'relation') / min(block_size) as session_writes,
             sum(fsyncs) filter (where object = 'wal') as syncs, sum(fsync_time) filter (where object = 'wal') as sync_time
@@ -56,7 +56,7 @@ internal sealed class PostgresCounters(TimeProvider time)
     )
     {
         var rows = await connection.ReadAsync(
-            QueryFor(connection.PostgreSqlVersion.Major),
+            GetQuery(connection.PostgreSqlVersion.Major),
             row => Enumerable.Range(0, row.FieldCount).ToDictionary(row.GetName, row.GetValue),
             cancellation
         );
@@ -79,26 +79,26 @@ internal sealed class PostgresCounters(TimeProvider time)
         IDictionary<string, double> values
     )
     {
-        var growth = _counters.Update(totals);
-        values.SetKnown(MetricTable.Transactions, growth.Rate("transactions"));
-        values.SetKnown(MetricTable.NewSessions, growth.Rate("sessions"));
-        values.SetKnown(MetricTable.Deadlocks, growth.Rate("deadlocks"));
-        values.SetKnown(MetricTable.TemporaryFiles, growth.Rate("temp_bytes"), 1e-6);
-        values.SetKnown(MetricTable.BlockReads, growth.Rate("reads"));
-        values.SetKnown(MetricTable.BlockWrites, growth.Rate("writes"));
-        values.SetKnown(MetricTable.SessionWrites, growth.Rate("session_writes"));
-        values.SetKnown(MetricTable.WalSyncs, growth.Rate("syncs"));
+        var deltas = _counters.Update(totals);
+        values.SetIfKnown(MetricTable.Transactions, deltas.Rate("transactions"));
+        values.SetIfKnown(MetricTable.NewSessions, deltas.Rate("sessions"));
+        values.SetIfKnown(MetricTable.Deadlocks, deltas.Rate("deadlocks"));
+        values.SetIfKnown(MetricTable.TemporaryFiles, deltas.Rate("temp_bytes"), 1e-6);
+        values.SetIfKnown(MetricTable.BlockReads, deltas.Rate("reads"));
+        values.SetIfKnown(MetricTable.BlockWrites, deltas.Rate("writes"));
+        values.SetIfKnown(MetricTable.SessionWrites, deltas.Rate("session_writes"));
+        values.SetIfKnown(MetricTable.WalSyncs, deltas.Rate("syncs"));
         if (isTimed)
-            values.SetKnown(MetricTable.BlockRead, growth.Each("blk_read_time", "blks_read"));
+            values.SetIfKnown(MetricTable.BlockRead, deltas.Ratio("blk_read_time", "blks_read"));
         if (isWalTimed)
-            values.SetKnown(MetricTable.WalSync, growth.Each("sync_time", "syncs"));
+            values.SetIfKnown(MetricTable.WalSync, deltas.Ratio("sync_time", "syncs"));
     }
 
-    private static string QueryFor(int version) =>
+    private static string GetQuery(int version) =>
         version switch
         {
-            < 16 => Views14,
-            < 18 => Views16,
-            _ => Views18,
+            < 16 => Query14,
+            < 18 => Query16,
+            _ => Query18,
         };
 }

@@ -15,8 +15,8 @@ internal sealed class PostgresSource : SqlSource
     private readonly PostgresStatements _statements;
 
     /// <param name="cores">Number of cores on the database host; null if it is remote.</param>
-    public PostgresSource(NpgsqlDataSource data, int? cores, TimeProvider time)
-        : base(data)
+    public PostgresSource(NpgsqlDataSource dataSource, int? cores, TimeProvider time)
+        : base(dataSource)
     {
         _activity = new PostgresActivity(cores);
         _counters = new PostgresCounters(time);
@@ -27,9 +27,9 @@ internal sealed class PostgresSource : SqlSource
     /// The statements executed since <paramref name="start"/>; empty without pg_stat_statements. Call it after sampling
     /// ends.
     /// </summary>
-    public IReadOnlyList<StatementActivity> Statements(DateTimeOffset start) => _statements.Since(start);
+    public IReadOnlyList<StatementActivity> GetStatements(DateTimeOffset start) => _statements.GetActivitySince(start);
 
-    protected override async Task OpenedAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    protected override async Task OnOpenedAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         try
         {

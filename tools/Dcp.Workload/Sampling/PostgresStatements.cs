@@ -10,8 +10,8 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal sealed class PostgresStatements(TimeProvider time)
 {
-    private const int LongestText = 600;
-    private const int MostStatements = 40;
+    private const int MaxTextLength = 600;
+    private const int MaxStatements = 40;
 
     // Omits the query texts, which the extension would read from a file every time.
     private const string Query = """
@@ -20,32 +20,32 @@ internal sealed class PostgresStatements(TimeProvider time)
         group by queryid
         """;
 
-    private const string Texts = """
+    private const string TextsQuery = """
         select distinct on (queryid) queryid, query from pg_stat_statements
         where dbid = (select oid from pg_database where datname = current_database()) and queryid = any($1)
         """;
 
     private readonly Dictionary<long, Totals> _last = [];
-    private readonly List<Growth> _growth = [];
+    private readonly List<StatementDelta> _deltas = [];
     private readonly Dictionary<long, string> _texts = [];
     private readonly HashSet<long> _commits = [];
     private DateTimeOffset _lastTime;
     private bool _isFirst = true;
 
     /// <summary>True if the extension is installed and readable.</summary>
-    public bool IsOpen { get; private set; }
+    public bool IsAvailable { get; private set; }
 
     public async Task OpenAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         try
         {
             await connection.RunAsync("select queryid from pg_stat_statements(false) limit 1", cancellation);
-            IsOpen = true;
+            IsAvailable = true;
         }
         catch (PostgresException)
         {
             // The extension is not loaded, not created in this database, or not in the search path.
-            IsOpen = false;
+            IsAvailable = false;
         }
     }
 
@@ -55,7 +55,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        if (!IsOpen)
+        if (!IsAvailable)
             return;
         var rows = await connection.ReadAsync(
             Query,
@@ -71,61 +71,66 @@ internal sealed class PostgresStatements(TimeProvider time)
     public void AddLockWaits(long id, long sessions)
     {
         if (!_isFirst)
-            _growth.Add(
-                new Growth(time.GetUtcNow(), id, default, sessions * (time.GetUtcNow() - _lastTime).TotalMilliseconds)
+            _deltas.Add(
+                new StatementDelta(
+                    time.GetUtcNow(),
+                    id,
+                    default,
+                    sessions * (time.GetUtcNow() - _lastTime).TotalMilliseconds
+                )
             );
     }
 
     public Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         ReadAsync(connection, new Dictionary<string, double>(), cancellation);
 
-    public IReadOnlyList<StatementActivity> Since(DateTimeOffset start) =>
+    public IReadOnlyList<StatementActivity> GetActivitySince(DateTimeOffset start) =>
         [
-            .. _growth
-                .Where(growth => growth.Time >= start)
-                .GroupBy(growth => growth.Id)
-                .Select(growths => new StatementActivity(
-                    _texts.GetValueOrDefault(growths.Key, $"statement {growths.Key}"),
-                    growths.Sum(growth => growth.Totals.Calls),
-                    Math.Round(growths.Sum(growth => growth.Totals.Milliseconds), 3),
-                    growths.Sum(growth => growth.Totals.Rows),
-                    Math.Round(growths.Sum(growth => growth.LockWaitMs))
+            .. _deltas
+                .Where(delta => delta.Time >= start)
+                .GroupBy(delta => delta.Id)
+                .Select(deltas => new StatementActivity(
+                    _texts.GetValueOrDefault(deltas.Key, $"statement {deltas.Key}"),
+                    deltas.Sum(delta => delta.Totals.Calls),
+                    Math.Round(deltas.Sum(delta => delta.Totals.Milliseconds), 3),
+                    deltas.Sum(delta => delta.Totals.Rows),
+                    Math.Round(deltas.Sum(delta => delta.LockWaitMs))
                 ))
                 .Where(statement =>
                     statement.Calls > 0 && !statement.Text.Contains("pg_stat_", StringComparison.Ordinal)
                 )
                 .OrderByDescending(statement => statement.TotalMs)
-                .Take(MostStatements),
+                .Take(MaxStatements),
         ];
 
     internal void Add(IReadOnlyDictionary<long, Totals> now, IDictionary<string, double> values)
     {
-        var present = time.GetUtcNow();
-        var seconds = (present - _lastTime).TotalSeconds;
+        var readAt = time.GetUtcNow();
+        var seconds = (readAt - _lastTime).TotalSeconds;
         Totals all = default;
         Totals commits = default;
         foreach (var (id, totals) in now)
         {
             // A new statement counts from zero, and so does one whose counters were reset.
             var before = _last.GetValueOrDefault(id);
-            var grown = totals.Calls >= before.Calls ? totals - before : totals;
+            var increase = totals.Calls >= before.Calls ? totals - before : totals;
             _last[id] = totals;
-            if (_isFirst || grown.Calls == 0)
+            if (_isFirst || increase.Calls == 0)
                 continue;
-            _growth.Add(new Growth(present, id, grown, 0));
-            all += grown;
+            _deltas.Add(new StatementDelta(readAt, id, increase, 0));
+            all += increase;
             if (_commits.Contains(id))
-                commits += grown;
+                commits += increase;
         }
 
         if (!_isFirst && seconds > 0)
         {
             values[MetricTable.Queries] = all.Calls / seconds;
-            values.SetKnown(MetricTable.StatementMean, all.Calls > 0 ? all.Milliseconds / all.Calls : null);
-            values.SetKnown(MetricTable.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
+            values.SetIfKnown(MetricTable.StatementMean, all.Calls > 0 ? all.Milliseconds / all.Calls : null);
+            values.SetIfKnown(MetricTable.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
         }
 
-        (_lastTime, _isFirst) = (present, false);
+        (_lastTime, _isFirst) = (readAt, false);
     }
 
     internal void AddText(long id, string text)
@@ -133,7 +138,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         if (text.Trim().Equals("commit", StringComparison.OrdinalIgnoreCase))
             _commits.Add(id);
         var oneLine = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        _texts[id] = oneLine.Length <= LongestText ? oneLine : oneLine[..LongestText] + " …";
+        _texts[id] = oneLine.Length <= MaxTextLength ? oneLine : oneLine[..MaxTextLength] + " …";
     }
 
     private async Task ReadTextsAsync(NpgsqlConnection connection, long[] ids, CancellationToken cancellation)
@@ -141,7 +146,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         if (ids.Length == 0)
             return;
         var texts = await connection.ReadAsync(
-            Texts,
+            TextsQuery,
             row => (row.GetInt64(0), row.IsDBNull(1) ? "(not available)" : row.GetString(1)),
             cancellation,
             new NpgsqlParameter<long[]> { TypedValue = ids }
@@ -159,5 +164,5 @@ internal sealed class PostgresStatements(TimeProvider time)
             new(a.Calls - b.Calls, a.Milliseconds - b.Milliseconds, a.Rows - b.Rows);
     }
 
-    private readonly record struct Growth(DateTimeOffset Time, long Id, Totals Totals, double LockWaitMs);
+    private readonly record struct StatementDelta(DateTimeOffset Time, long Id, Totals Totals, double LockWaitMs);
 }

@@ -9,12 +9,12 @@ internal sealed class ProcFiles(string root = "/proc")
     public const double TicksPerSecond = 100;
 
     // Virtual and memory-backed devices, and layers on top of disks that are already counted.
-    private static readonly string[] NotDisks = ["loop", "ram", "zram", "dm-", "md", "sr", "fd", "nbd"];
+    private static readonly string[] IgnoredDevices = ["loop", "ram", "zram", "dm-", "md", "sr", "fd", "nbd"];
 
     /// <summary>
     /// CPU time of a process and of its reaped children, in ticks; null when there is no such process.
     /// </summary>
-    public (long Own, long ReapedChildren)? CpuTicks(int pid)
+    public (long Self, long ReapedChildren)? CpuTicks(int pid)
     {
         if (ReadText($"{pid}/stat") is not { } text)
             return null;
@@ -23,7 +23,7 @@ internal sealed class ProcFiles(string root = "/proc")
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return fields.Length < 15
             ? null
-            : (Number(fields[11]) + Number(fields[12]), Number(fields[13]) + Number(fields[14]));
+            : (ParseNumber(fields[11]) + ParseNumber(fields[12]), ParseNumber(fields[13]) + ParseNumber(fields[14]));
     }
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class ProcFiles(string root = "/proc")
         string? line = ReadText($"{pid}/smaps_rollup")
             ?.Split('\n')
             .FirstOrDefault(line => line.StartsWith("Pss:", StringComparison.Ordinal));
-        return line is null ? null : Number(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
+        return line is null ? null : ParseNumber(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1]) * 1024;
     }
 
     /// <summary>Direct children of a process, from all of its threads.</summary>
@@ -49,7 +49,7 @@ internal sealed class ProcFiles(string root = "/proc")
                 var word in text?.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                     ?? []
             )
-                children.Add((int)Number(word));
+                children.Add((int)ParseNumber(word));
         }
 
         return children;
@@ -64,7 +64,7 @@ internal sealed class ProcFiles(string root = "/proc")
             return null;
 
         // user nice system idle iowait irq softirq steal; guest time is already included in user.
-        long[] ticks = [.. fields.Skip(1).Take(8).Select(Number)];
+        long[] ticks = [.. fields.Skip(1).Take(8).Select(ParseNumber)];
         var idle = ticks[3] + ticks[4];
         return (ticks.Sum() - idle, ticks.Sum());
     }
@@ -86,10 +86,13 @@ internal sealed class ProcFiles(string root = "/proc")
         {
             // major minor name reads merged sectors ms writes ...
             var fields = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (fields.Length < 8 || NotDisks.Any(prefix => fields[2].StartsWith(prefix, StringComparison.Ordinal)))
+            if (
+                fields.Length < 8
+                || IgnoredDevices.Any(prefix => fields[2].StartsWith(prefix, StringComparison.Ordinal))
+            )
                 continue;
             if (!disks.Any(disk => fields[2].StartsWith(disk.Name, StringComparison.Ordinal)))
-                disks.Add((fields[2], Number(fields[3]), Number(fields[7])));
+                disks.Add((fields[2], ParseNumber(fields[3]), ParseNumber(fields[7])));
         }
 
         return disks.Count == 0 ? null : (disks.Sum(disk => disk.Reads), disks.Sum(disk => disk.Writes));
@@ -102,7 +105,7 @@ internal sealed class ProcFiles(string root = "/proc")
             ?.Split('\n')[0]
             .Split(' ')
             .LastOrDefault(word => word.StartsWith("total=", StringComparison.Ordinal));
-        return total is null ? null : Number(total["total=".Length..]);
+        return total is null ? null : ParseNumber(total["total=".Length..]);
     }
 
     /// <summary>
@@ -111,10 +114,10 @@ internal sealed class ProcFiles(string root = "/proc")
     public (long WaitNanoseconds, long Turns)? RunQueue(int pid)
     {
         var fields = ReadText($"{pid}/schedstat")?.Split(' ', StringSplitOptions.TrimEntries) ?? [];
-        return fields.Length < 3 ? null : (Number(fields[1]), Number(fields[2]));
+        return fields.Length < 3 ? null : (ParseNumber(fields[1]), ParseNumber(fields[2]));
     }
 
-    private static long Number(string text) => long.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
+    private static long ParseNumber(string text) => long.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
 
     private string[] Threads(int pid)
     {

@@ -20,7 +20,7 @@ internal sealed class ProcessSource : ISampleSource
     private readonly CounterRate _cpu;
     private readonly int _cores;
     private readonly Dictionary<int, long> _memory = [];
-    private readonly Queue<int> _turn = new();
+    private readonly Queue<int> _memoryReadQueue = new();
 
     /// <param name="memoryKey">Null to skip memory.</param>
     public ProcessSource(int pid, string cpuKey, string? memoryKey, TimeProvider time)
@@ -39,17 +39,17 @@ internal sealed class ProcessSource : ISampleSource
 
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
-        var began = _time.GetTimestamp();
+        var startedAt = _time.GetTimestamp();
         if (_proc.CpuTicks(_pid) is not { } root)
             return Task.CompletedTask;
         var children = _proc.Children(_pid);
 
         // A child's time moves to the parent's reaped children when it ends, so the sum only grows.
-        var ticks = root.Own + root.ReapedChildren + children.Sum(child => _proc.CpuTicks(child)?.Own ?? 0);
+        var ticks = root.Self + root.ReapedChildren + children.Sum(child => _proc.CpuTicks(child)?.Self ?? 0);
 
         // On a saturated host, reading hundreds of processes takes seconds, so the values are timestamped at the
         // midpoint. Otherwise a fast reading after a slow one could show more CPU than the host has.
-        var middle = began + ((_time.GetTimestamp() - began) / 2);
+        var middle = startedAt + ((_time.GetTimestamp() - startedAt) / 2);
         if (_cpu.Update(ticks, middle) is { } rate)
             values[_cpuKey] = Math.Min(100, 100 * rate / ProcFiles.TicksPerSecond / _cores);
         if (_memoryKey is not null && ReadMemory([_pid, .. children]) is var bytes and > 0)
@@ -61,21 +61,21 @@ internal sealed class ProcessSource : ISampleSource
 
     private long ReadMemory(HashSet<int> pids)
     {
-        foreach (var gone in _memory.Keys.Where(pid => !pids.Contains(pid)).ToArray())
-            _memory.Remove(gone);
+        foreach (var exited in _memory.Keys.Where(pid => !pids.Contains(pid)).ToArray())
+            _memory.Remove(exited);
         foreach (var pid in pids.Where(pid => !_memory.ContainsKey(pid)))
         {
             _memory[pid] = 0;
-            _turn.Enqueue(pid);
+            _memoryReadQueue.Enqueue(pid);
         }
 
-        for (var reads = Math.Min(MemoryReadsPerSecond, _turn.Count); reads > 0; reads--)
+        for (var reads = Math.Min(MemoryReadsPerSecond, _memoryReadQueue.Count); reads > 0; reads--)
         {
-            var pid = _turn.Dequeue();
+            var pid = _memoryReadQueue.Dequeue();
             if (!_memory.ContainsKey(pid))
                 continue;
             _memory[pid] = _proc.ProportionalMemory(pid) ?? 0;
-            _turn.Enqueue(pid);
+            _memoryReadQueue.Enqueue(pid);
         }
 
         return _memory.Values.Sum();

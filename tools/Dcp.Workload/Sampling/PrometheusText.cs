@@ -46,24 +46,24 @@ internal sealed class PrometheusText
         var labels = open >= 0 && close > open ? line[(open + 1)..close] : default;
         var head = open >= 0 ? line[..open] : line;
         var rest = open >= 0 ? line[(close + 1)..] : line;
-        var blank = open >= 0 ? -1 : head.IndexOf(' ');
-        if (open < 0 && blank < 0)
+        var space = open >= 0 ? -1 : head.IndexOf(' ');
+        if (open < 0 && space < 0)
             return;
-        var name = (open >= 0 ? head : head[..blank]).ToString();
-        rest = (open >= 0 ? rest : rest[blank..]).Trim();
+        var name = (open >= 0 ? head : head[..space]).ToString();
+        rest = (open >= 0 ? rest : rest[space..]).Trim();
 
         // A timestamp may follow the value.
         var end = rest.IndexOf(' ');
-        if (!TryNumber(end < 0 ? rest : rest[..end], out var value))
+        if (!TryParseNumber(end < 0 ? rest : rest[..end], out var value))
             return;
-        if (IsPart(labels))
+        if (IsBreakdown(labels))
             return;
         if (name == "build_timestamp")
-            BuildTag ??= Label(labels, "tag");
+            BuildTag ??= FindLabel(labels, "tag");
         if (
             name.EndsWith(BucketSuffix, StringComparison.Ordinal)
-            && Label(labels, "le") is { } bound
-            && TryNumber(bound, out var le)
+            && FindLabel(labels, "le") is { } bound
+            && TryParseNumber(bound, out var le)
         )
         {
             if (!_buckets.TryGetValue(name, out var counts))
@@ -76,20 +76,20 @@ internal sealed class PrometheusText
         }
     }
 
-    private static bool IsPart(ReadOnlySpan<char> labels) =>
-        Label(labels, "application_name") is not null || Label(labels, "database") is not null;
+    private static bool IsBreakdown(ReadOnlySpan<char> labels) =>
+        FindLabel(labels, "application_name") is not null || FindLabel(labels, "database") is not null;
 
-    private static string? Label(ReadOnlySpan<char> labels, string name)
+    private static string? FindLabel(ReadOnlySpan<char> labels, string name)
     {
         var start = name + "=\"";
         for (var from = 0; from < labels.Length; )
         {
-            var at = labels[from..].IndexOf(start, StringComparison.Ordinal);
-            if (at < 0)
+            var index = labels[from..].IndexOf(start, StringComparison.Ordinal);
+            if (index < 0)
                 return null;
-            at += from;
-            from = at + start.Length;
-            if (at > 0 && labels[at - 1] != ',' && labels[at - 1] != ' ')
+            index += from;
+            from = index + start.Length;
+            if (index > 0 && labels[index - 1] != ',' && labels[index - 1] != ' ')
                 continue;
             var length = labels[from..].IndexOf('"');
             return length < 0 ? null : labels.Slice(from, length).ToString();
@@ -98,7 +98,7 @@ internal sealed class PrometheusText
         return null;
     }
 
-    private static bool TryNumber(ReadOnlySpan<char> text, out double value)
+    private static bool TryParseNumber(ReadOnlySpan<char> text, out double value)
     {
         value = double.PositiveInfinity;
         return text is "+Inf" || double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out value);

@@ -28,8 +28,8 @@ internal sealed class RunQueueSource : ISampleSource
         Dictionary<int, (long Wait, long Turns)> now = [];
         foreach (var pid in (int[])[_pid, .. _proc.Children(_pid)])
         {
-            if (_proc.RunQueue(pid) is { } known)
-                now[pid] = known;
+            if (_proc.RunQueue(pid) is { } reading)
+                now[pid] = reading;
         }
 
         if (_last is not null && now.Count > 0)
@@ -52,19 +52,19 @@ internal sealed class RunQueueSource : ISampleSource
     )
     {
         double nanoseconds = 0;
-        long turns = 0;
+        long slices = 0;
         foreach (var (pid, (wait, count)) in now)
         {
             // All of a new process's wait time falls after the previous reading.
-            (long wait, long turns) then = before.GetValueOrDefault(pid);
-            if (wait < then.wait)
+            (long wait, long slices) previous = before.GetValueOrDefault(pid);
+            if (wait < previous.wait)
                 continue;
-            nanoseconds += wait - then.wait;
-            turns += count - then.turns;
+            nanoseconds += wait - previous.wait;
+            slices += count - previous.slices;
         }
 
         // Wait time divided by elapsed time is the mean number of waiting processes.
         values[MetricTable.RunQueue] = nanoseconds / time.TotalNanoseconds;
-        values.SetKnown(MetricTable.SchedulingMean, turns > 0 ? nanoseconds / turns / 1e6 : null);
+        values.SetIfKnown(MetricTable.SchedulingMean, slices > 0 ? nanoseconds / slices / 1e6 : null);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class RunSampling : IAsyncDisposable
     }
 
     /// <exception cref="BadInputException">A URI is invalid.</exception>
-    /// <exception cref="OutsideFailedException">The database cannot be reached.</exception>
+    /// <exception cref="ExternalFailureException">The database cannot be reached.</exception>
     public static async Task<RunSampling> StartAsync(
         SamplingOptions options,
         TimeProvider time,
@@ -42,7 +42,7 @@ internal sealed class RunSampling : IAsyncDisposable
     )
     {
         var uri = PostgresUri.Parse(options.DatabaseUri);
-        var (server, settings) = await AskAsync(uri, cancellation);
+        var (server, settings) = await QueryServerAsync(uri, cancellation);
         var isCockroach = server.Dialect == Dialect.CockroachDb;
 
         List<ISampleSource> sources =
@@ -50,7 +50,7 @@ internal sealed class RunSampling : IAsyncDisposable
             new HostSource(time),
             new ProcessSource(Environment.ProcessId, MetricTable.LoadCpu, null, time),
         ];
-        var databasePid = isCockroach ? null : options.DatabasePid ?? FindLocal(uri);
+        var databasePid = isCockroach ? null : options.DatabasePid ?? FindLocalPid(uri);
         if (databasePid is { } pid)
             sources.AddRange([
                 new ProcessSource(pid, MetricTable.DatabaseCpu, MetricTable.DatabaseMemory, time),
@@ -61,7 +61,7 @@ internal sealed class RunSampling : IAsyncDisposable
         if (options.ConsoleUri is not null)
         {
             var consoleUri = PostgresUri.ParseConsole(options.ConsoleUri);
-            if ((options.PoolerPid ?? FindLocal(consoleUri)) is { } pooler)
+            if ((options.PoolerPid ?? FindLocalPid(consoleUri)) is { } pooler)
                 sources.Add(new ProcessSource(pooler, MetricTable.PoolerCpu, MetricTable.PoolerMemory, time));
             console = new ConsoleSource(consoleUri, null, time);
             sources.Add(console);
@@ -73,12 +73,16 @@ internal sealed class RunSampling : IAsyncDisposable
         {
             var nodes = options.CockroachNodes
                 ?? [.. uri.Hosts.Select(host => new UriBuilder("http", host.Host, 8080).Uri)];
-            cockroach = new CockroachStatements(Connect(uri));
+            cockroach = new CockroachStatements(CreateDataSource(uri));
             sources.AddRange([new CockroachSource(nodes, server.Version, time), cockroach]);
         }
         else
         {
-            postgres = new PostgresSource(Connect(uri), databasePid is null ? null : new ProcFiles().Cores(), time);
+            postgres = new PostgresSource(
+                CreateDataSource(uri),
+                databasePid is null ? null : new ProcFiles().Cores(),
+                time
+            );
             sources.Add(postgres);
         }
 
@@ -89,7 +93,7 @@ internal sealed class RunSampling : IAsyncDisposable
     public async Task<RunResult> AddToAsync(RunResult result)
     {
         var samples = await _sampler.StopAsync(result.StartTime);
-        var opening = _sampler.Before(result.StartTime);
+        var opening = _sampler.GetSamplesBefore(result.StartTime);
         Dictionary<string, string> options = new(result.Options);
         options.TryAdd("host", HostDescription.Read());
         if (_settings.Length > 0)
@@ -109,21 +113,21 @@ internal sealed class RunSampling : IAsyncDisposable
                     Values = sample.Values.Where(pair => pair.Key == MetricTable.NewSessions).ToDictionary(),
                 },
             ],
-            Statements = _postgres?.Statements(result.StartTime) ?? _cockroach?.Statements ?? [],
-            PoolWait = result.PoolWait ?? _console?.WaitSince(result.StartTime),
+            Statements = _postgres?.GetStatements(result.StartTime) ?? _cockroach?.Statements ?? [],
+            PoolWait = result.PoolWait ?? _console?.GetWaitSince(result.StartTime),
             Options = options,
         };
     }
 
     public ValueTask DisposeAsync() => _sampler.DisposeAsync();
 
-    private static int? FindLocal(PostgresUri uri) =>
+    private static int? FindLocalPid(PostgresUri uri) =>
         uri.Hosts is [(var host, var port)]
         && (host.StartsWith('/') || host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal))
             ? ListeningProcess.Find(port)
             : null;
 
-    private static NpgsqlDataSource Connect(PostgresUri uri)
+    private static NpgsqlDataSource CreateDataSource(PostgresUri uri)
     {
         var login = uri.Settings;
         login.ApplicationName = "dcp sampler";
@@ -131,7 +135,7 @@ internal sealed class RunSampling : IAsyncDisposable
     }
 
     /// <summary>Reads the server's version and the settings that affect the results.</summary>
-    private static async Task<(ServerIdentity Server, string Settings)> AskAsync(
+    private static async Task<(ServerIdentity Server, string Settings)> QueryServerAsync(
         PostgresUri uri,
         CancellationToken cancellation
     )
@@ -141,18 +145,18 @@ internal sealed class RunSampling : IAsyncDisposable
             where name in ('fsync', 'synchronous_commit', 'shared_buffers', 'max_connections', 'max_wal_size', 'track_io_timing',
                 'track_wal_io_timing')
             """;
-        await using var data = Connect(uri);
+        await using var data = CreateDataSource(uri);
         try
         {
             await using var connection = await data.OpenConnectionAsync(cancellation);
-            var server = await ServerIdentity.AskAsync(connection, cancellation);
+            var server = await ServerIdentity.QueryAsync(connection, cancellation);
             if (server.Dialect == Dialect.CockroachDb)
                 return (server, "");
-            return (server, await connection.AskAsync<string>(Settings, cancellation) ?? "");
+            return (server, await connection.QueryScalarAsync<string>(Settings, cancellation) ?? "");
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            throw new OutsideFailedException(
+            throw new ExternalFailureException(
                 $"cannot sample {uri.WithoutPassword}: {DatabaseError.From(e).Message}",
                 e
             );

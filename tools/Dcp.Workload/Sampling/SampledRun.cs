@@ -10,7 +10,7 @@ internal static class SampledRun
     /// <summary>As <see cref="WorkloadRunner.RunAsync"/>, with samples and statements added to its result.</summary>
     /// <param name="databaseUri">The sampler's URI, which must bypass the pooler; null to disable sampling.</param>
     /// <exception cref="BadInputException">The options are invalid.</exception>
-    /// <exception cref="OutsideFailedException">The database cannot be reached.</exception>
+    /// <exception cref="ExternalFailureException">The database cannot be reached.</exception>
     public static async Task<RunResult> RunAsync(
         RunOptions options,
         string? databaseUri,
@@ -22,8 +22,8 @@ internal static class SampledRun
         WorkloadRunner runner = new(time);
         if (databaseUri is null)
             return await runner.RunAsync(options, progress, cancellation);
-        SamplingOptions sampled = new() { DatabaseUri = databaseUri, ConsoleUri = options.ConsoleUri };
-        await using var sampling = await RunSampling.StartAsync(sampled, time, cancellation);
+        SamplingOptions samplingOptions = new() { DatabaseUri = databaseUri, ConsoleUri = options.ConsoleUri };
+        await using var sampling = await RunSampling.StartAsync(samplingOptions, time, cancellation);
         var result = await runner.RunAsync(options, progress, cancellation);
         return await sampling.AddToAsync(result);
     }

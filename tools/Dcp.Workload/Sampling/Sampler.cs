@@ -10,8 +10,8 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal sealed class Sampler : IAsyncDisposable
 {
-    private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FinishLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(20);
 
     private readonly IReadOnlyList<ISampleSource> _sources;
     private readonly TimeProvider _time;
@@ -51,7 +51,7 @@ internal sealed class Sampler : IAsyncDisposable
     }
 
     /// <summary>The samples before <paramref name="start"/>, with negative times in seconds relative to it.</summary>
-    public IReadOnlyList<MetricSample> Before(DateTimeOffset start) =>
+    public IReadOnlyList<MetricSample> GetSamplesBefore(DateTimeOffset start) =>
         Merge([.. _readings.Where(reading => reading.Time < start).OrderBy(reading => reading.Time)], start);
 
     /// <summary>Merges readings from the same second into one sample.</summary>
@@ -85,7 +85,7 @@ internal sealed class Sampler : IAsyncDisposable
 
     private async Task RunAsync(ISampleSource source, TimeSpan delay)
     {
-        using PeriodicTimer timer = new(Period, _time);
+        using PeriodicTimer timer = new(SampleInterval, _time);
         try
         {
             await Task.Delay(delay, _time, _stop.Token);
@@ -104,7 +104,7 @@ internal sealed class Sampler : IAsyncDisposable
 
     private async Task FinishAsync(ISampleSource source)
     {
-        using CancellationTokenSource limit = new(FinishLimit, _time);
+        using CancellationTokenSource limit = new(FinishTimeout, _time);
         try
         {
             await source.FinishAsync(limit.Token);

@@ -4,7 +4,7 @@ using Npgsql;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>A source with a dedicated connection, which it reopens after a failure.</summary>
-internal abstract class SqlSource(NpgsqlDataSource data) : ISampleSource
+internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
 {
     private NpgsqlConnection? _connection;
 
@@ -14,8 +14,8 @@ internal abstract class SqlSource(NpgsqlDataSource data) : ISampleSource
         {
             if (_connection is null)
             {
-                _connection = await data.OpenConnectionAsync(cancellation);
-                await OpenedAsync(_connection, cancellation);
+                _connection = await dataSource.OpenConnectionAsync(cancellation);
+                await OnOpenedAsync(_connection, cancellation);
             }
 
             await ReadAsync(_connection, values, cancellation);
@@ -36,11 +36,11 @@ internal abstract class SqlSource(NpgsqlDataSource data) : ISampleSource
     public async ValueTask DisposeAsync()
     {
         await CloseAsync();
-        await data.DisposeAsync();
+        await dataSource.DisposeAsync();
     }
 
     /// <summary>Called once for each new connection.</summary>
-    protected virtual Task OpenedAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
+    protected virtual Task OnOpenedAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         Task.CompletedTask;
 
     protected abstract Task ReadAsync(

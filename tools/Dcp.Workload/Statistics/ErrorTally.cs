@@ -26,10 +26,10 @@ internal sealed class ErrorTally
         lock (_gate)
         {
             (string, string) key = (count.Operation, count.SqlState);
-            _counts[key] = _counts.TryGetValue(key, out var known)
-                ? known with
+            _counts[key] = _counts.TryGetValue(key, out var existing)
+                ? existing with
                 {
-                    Count = known.Count + count.Count,
+                    Count = existing.Count + count.Count,
                 }
                 : count;
         }
@@ -42,13 +42,13 @@ internal sealed class ErrorTally
     }
 
     /// <summary>Returns the counts since the last call, and resets them.</summary>
-    public IReadOnlyList<ErrorCount> Take()
+    public IReadOnlyList<ErrorCount> Drain()
     {
         lock (_gate)
         {
-            ErrorCount[] taken = [.. _counts.Values];
+            ErrorCount[] drained = [.. _counts.Values];
             _counts.Clear();
-            return taken;
+            return drained;
         }
     }
 }

@@ -18,12 +18,12 @@ internal static class HistogramCodec
     private const int Cookie = 0x1c849313;
     private const int CompressedHeaderLength = 8;
     private const int HeaderLength = 40;
-    private const int LargestPayload = 1 << 20;
+    private const int MaxPayloadSize = 1 << 20;
 
     // With three digits, a bucket has 2048 sub-buckets. All buckets except the first use only the upper half.
     private const int HalfMagnitude = 10;
     private const int HalfCount = 1 << HalfMagnitude;
-    private const long PartMask = (2 * HalfCount) - 1;
+    private const long SubBucketMask = (2 * HalfCount) - 1;
 
     public static byte[] Encode(HistogramBase histogram)
     {
@@ -95,13 +95,13 @@ internal static class HistogramCodec
     private static int CheckHeader(ReadOnlySpan<byte> header)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(header[4..]);
-        var isKnown =
+        var isSupported =
             BinaryPrimitives.ReadInt32BigEndian(header) == Cookie
             && BinaryPrimitives.ReadInt32BigEndian(header[8..]) == 0
             && BinaryPrimitives.ReadInt32BigEndian(header[12..]) == SignificantDigits
             && BinaryPrimitives.ReadInt64BigEndian(header[16..]) == 1
-            && length is >= 0 and <= LargestPayload;
-        return isKnown ? length : throw new InvalidDataException("unsupported histogram format, precision or unit");
+            && length is >= 0 and <= MaxPayloadSize;
+        return isSupported ? length : throw new InvalidDataException("unsupported histogram format, precision or unit");
     }
 
     private static void AddCounts(HistogramBase histogram, ReadOnlySpan<byte> payload)
@@ -127,7 +127,7 @@ internal static class HistogramCodec
 
     private static int IndexOf(long value)
     {
-        var bucket = 63 - HalfMagnitude - BitOperations.LeadingZeroCount((ulong)(value | PartMask));
+        var bucket = 63 - HalfMagnitude - BitOperations.LeadingZeroCount((ulong)(value | SubBucketMask));
         return ((bucket + 1) << HalfMagnitude) + (int)(value >> bucket) - HalfCount;
     }
 
@@ -143,14 +143,14 @@ internal static class HistogramCodec
     /// <summary>ZigZag encoding, then seven bits per byte, low bits first. A ninth byte holds eight bits.</summary>
     private static void WriteNumber(MemoryStream stream, long number)
     {
-        var rest = (ulong)((number << 1) ^ (number >> 63));
-        for (var i = 0; i < 8 && rest >= 0x80; i++)
+        var remaining = (ulong)((number << 1) ^ (number >> 63));
+        for (var i = 0; i < 8 && remaining >= 0x80; i++)
         {
-            stream.WriteByte((byte)(rest | 0x80));
-            rest >>= 7;
+            stream.WriteByte((byte)(remaining | 0x80));
+            remaining >>= 7;
         }
 
-        stream.WriteByte((byte)rest);
+        stream.WriteByte((byte)remaining);
     }
 
     private static long ReadNumber(ref ReadOnlySpan<byte> bytes)

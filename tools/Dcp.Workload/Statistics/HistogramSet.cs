@@ -7,13 +7,13 @@ internal sealed class HistogramSet
 {
     private readonly Dictionary<string, LatencyHistogram> _histograms = [];
 
-    public long Count(string operation) => _histograms.TryGetValue(operation, out var known) ? known.Count : 0;
+    public long Count(string operation) => _histograms.TryGetValue(operation, out var existing) ? existing.Count : 0;
 
     public void Add(string operation, LatencyHistogram latencies)
     {
-        if (!_histograms.TryGetValue(operation, out var known))
-            _histograms.Add(operation, known = new LatencyHistogram());
-        known.Add(latencies);
+        if (!_histograms.TryGetValue(operation, out var existing))
+            _histograms.Add(operation, existing = new LatencyHistogram());
+        existing.Add(latencies);
     }
 
     public void Reset()
@@ -28,8 +28,8 @@ internal sealed class HistogramSet
     public LatencyHistogram Copy(string operation)
     {
         LatencyHistogram copy = new();
-        if (Find(operation) is LatencyHistogram known)
-            copy.Add(known);
+        if (Find(operation) is LatencyHistogram existing)
+            copy.Add(existing);
         return copy;
     }
 

@@ -8,9 +8,9 @@ namespace Dcp.Workload.Statistics;
 /// </summary>
 internal sealed class LatencyHistogram
 {
-    public const long MaximumMicroseconds = 3_600_000_000;
+    public const long MaxMicroseconds = 3_600_000_000;
 
-    private readonly LongHistogram _counts = new(1, MaximumMicroseconds, HistogramCodec.SignificantDigits);
+    private readonly LongHistogram _counts = new(1, MaxMicroseconds, HistogramCodec.SignificantDigits);
 
     public long Count => _counts.TotalCount;
 
@@ -35,10 +35,10 @@ internal sealed class LatencyHistogram
     }
 
     public void Record(TimeSpan latency) =>
-        _counts.RecordValue(Math.Clamp(latency.Ticks / TimeSpan.TicksPerMicrosecond, 0, MaximumMicroseconds));
+        _counts.RecordValue(Math.Clamp(latency.Ticks / TimeSpan.TicksPerMicrosecond, 0, MaxMicroseconds));
 
     /// <summary>Records the given number of zero latencies.</summary>
-    public void RecordNothing(long count) => _counts.RecordValueWithCount(0, count);
+    public void RecordZeros(long count) => _counts.RecordValueWithCount(0, count);
 
     public void Add(LatencyHistogram other) => _counts.Add(other._counts);
 

@@ -13,8 +13,8 @@ internal static class OperationNames
     public const string Lag = "__lag__";
 
     /// <summary>The cold start: each client's first cycle, run at the same time on new sessions.</summary>
-    public const string First = "__first__";
+    public const string FirstCycle = "__first__";
 
     /// <summary>Timer delay in a worker: time that the load generator itself waited for a CPU.</summary>
-    public const string Late = "__late__";
+    public const string TimerDelay = "__late__";
 }

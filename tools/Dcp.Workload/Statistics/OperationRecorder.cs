@@ -18,13 +18,13 @@ internal sealed class OperationRecorder(string name)
     }
 
     /// <summary>Records that a cycle skipped the operation.</summary>
-    public void Skip() => Interlocked.Increment(ref _skipped);
+    public void RecordSkip() => Interlocked.Increment(ref _skipped);
 
     /// <summary>Returns the number of cycles without this operation since the last call, and resets it.</summary>
-    public long TakeSkipped() => Interlocked.Exchange(ref _skipped, 0);
+    public long DrainSkipped() => Interlocked.Exchange(ref _skipped, 0);
 
     /// <summary>Returns the encoded values since the last call, and resets them; null if there were none.</summary>
-    public string? Take()
+    public string? Drain()
     {
         lock (_gate)
         {

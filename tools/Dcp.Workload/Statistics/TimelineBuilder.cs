@@ -46,21 +46,21 @@ internal sealed class TimelineBuilder
         {
             var set = _open.GetValueOrDefault(_next);
             foreach (var operation in _operations)
-                _points.Add(Point(_next, operation, set?.Find(operation)));
+                _points.Add(CreatePoint(_next, operation, set?.Find(operation)));
             _open.Remove(_next);
         }
     }
 
-    private static TimelinePoint Point(int second, string operation, LatencyHistogram? h) =>
-        h is null
+    private static TimelinePoint CreatePoint(int second, string operation, LatencyHistogram? histogram) =>
+        histogram is null
             ? new TimelinePoint(second, operation, 0, 0, 0, 0, 0)
             : new TimelinePoint(
                 second,
                 operation,
-                h.Count,
-                h.PercentileMs(50),
-                h.PercentileMs(95),
-                h.PercentileMs(99),
-                h.MaxMs
+                histogram.Count,
+                histogram.PercentileMs(50),
+                histogram.PercentileMs(95),
+                histogram.PercentileMs(99),
+                histogram.MaxMs
             );
 }

@@ -28,7 +28,7 @@ internal interface IWorkload
     IReadOnlyList<string> Operations { get; }
 
     /// <summary>The operations that these arguments enable. The others do not appear in the results.</summary>
-    IReadOnlyList<string> OperationsOf(WorkloadArguments arguments) => Operations;
+    IReadOnlyList<string> GetEnabledOperations(WorkloadArguments arguments) => Operations;
 
     /// <summary>
     /// Creates the tables and loads the data. Does nothing if they already exist at this size, and recreates them if
@@ -85,8 +85,13 @@ internal interface IWorkloadClient
 }
 
 /// <summary>The result of checking one invariant of a workload's data.</summary>
-/// <param name="Claim">The invariant in words, such as <c>every event has exactly one status</c>.</param>
-/// <param name="Checked">Number of rows checked.</param>
-/// <param name="Wrong">Number of rows that violate it.</param>
+/// <param name="Invariant">The invariant in words, such as <c>every event has exactly one status</c>.</param>
+/// <param name="CheckedRows">Number of rows checked.</param>
+/// <param name="ViolatingRows">Number of rows that violate it.</param>
 /// <param name="Examples">Keys of some of these rows, with their errors.</param>
-internal sealed record WorkloadCheck(string Claim, long Checked, long Wrong, IReadOnlyList<string> Examples);
+internal sealed record WorkloadCheck(
+    string Invariant,
+    long CheckedRows,
+    long ViolatingRows,
+    IReadOnlyList<string> Examples
+);

@@ -6,11 +6,11 @@ using Npgsql;
 namespace Dcp.Workload.Workloads;
 
 /// <summary>The size of a workload's data, as recorded by <see cref="TableInitializer"/> in a table comment.</summary>
-/// <param name="Noun">
+/// <param name="RowNoun">
 /// The word for the rows, such as <c>flights</c>. It is also the name of the <c>init</c> argument that sets their
 /// number.
 /// </param>
-internal sealed partial record LoadedData(long Rows, string Noun)
+internal sealed partial record LoadedData(long Rows, string RowNoun)
 {
     /// <summary>Returns null if no size is recorded.</summary>
     /// <param name="mainTable">Must be a trusted name, because it is not escaped.</param>
@@ -20,7 +20,7 @@ internal sealed partial record LoadedData(long Rows, string Noun)
         CancellationToken cancellation
     )
     {
-        var comment = await connection.AskAsync<string>(
+        var comment = await connection.QueryScalarAsync<string>(
             $"""
             SELECT coalesce(obj_description(c.oid, 'pg_class'), '')
             FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
@@ -28,7 +28,7 @@ internal sealed partial record LoadedData(long Rows, string Noun)
             """,
             cancellation
         );
-        return Form().Match(comment ?? "") is { Success: true } match
+        return CommentPattern().Match(comment ?? "") is { Success: true } match
             ? new LoadedData(long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture), match.Groups[2].Value)
             : null;
     }
@@ -37,12 +37,12 @@ internal sealed partial record LoadedData(long Rows, string Noun)
     public IReadOnlyDictionary<string, string> InitArguments =>
         new Dictionary<string, string>
         {
-            [Noun] = Rows.ToString(CultureInfo.InvariantCulture),
+            [RowNoun] = Rows.ToString(CultureInfo.InvariantCulture),
             [TableInitializer.FreshName] = "true",
         };
 
-    public override string ToString() => $"{Rows} {Noun}";
+    public override string ToString() => $"{Rows} {RowNoun}";
 
     [GeneratedRegex(": ([0-9]+) ([a-z]+)")]
-    private static partial Regex Form();
+    private static partial Regex CommentPattern();
 }

@@ -10,17 +10,17 @@ namespace Dcp.Workload.Workloads;
 /// completed. PostgreSQL does everything in one transaction. CockroachDB cannot handle one that large, so an
 /// interrupted load there starts over.
 /// </summary>
-/// <param name="mark">Prefix of each table's comment.</param>
+/// <param name="commentPrefix">Prefix of each table's comment.</param>
 /// <param name="noun">The word for the main table's rows, such as <c>flights</c>.</param>
-/// <param name="form">The schema version. Tables with an older version are recreated.</param>
+/// <param name="schemaVersion">The schema version. Tables with an older version are recreated.</param>
 internal abstract class TableInitializer(
     NpgsqlConnection connection,
     Dialect dialect,
     IProgress<string> progress,
-    string mark,
+    string commentPrefix,
     long rows,
     string noun,
-    int form = 1
+    int schemaVersion = 1
 )
 {
     /// <summary>The <c>init</c> flag that recreates the tables even if they exist.</summary>
@@ -42,33 +42,34 @@ internal abstract class TableInitializer(
     protected abstract string MainTable { get; }
 
     /// <summary>The comment on <see cref="MainTable"/> after a complete load.</summary>
-    private string Done => $"{mark}: {rows} {noun}{(form == 1 ? "" : $", form {form}")}";
+    private string LoadedComment =>
+        $"{commentPrefix}: {rows} {noun}{(schemaVersion == 1 ? "" : $", form {schemaVersion}")}";
 
     /// <exception cref="BadInputException">Unrelated tables have the same names.</exception>
     public async Task RunAsync(bool fresh, CancellationToken cancellation)
     {
-        var present = await FindTablesAsync(cancellation);
-        if (!fresh && present.Count == Tables.Count && present[MainTable] == Done)
+        var existingTables = await FindTablesAsync(cancellation);
+        if (!fresh && existingTables.Count == Tables.Count && existingTables[MainTable] == LoadedComment)
         {
             progress.Report($"{rows:N0} {noun} are already loaded: nothing to do");
             return;
         }
 
-        CheckOwnership(present);
+        CheckOwnership(existingTables);
         if (dialect == Dialect.CockroachDb)
         {
-            await MakeAsync(present, cancellation);
+            await RecreateAsync(existingTables, cancellation);
         }
         else
         {
             await using var transaction = await connection.BeginTransactionAsync(cancellation);
             await ExecuteAsync("SET LOCAL maintenance_work_mem = '256MB'", cancellation);
-            await MakeAsync(present, cancellation);
+            await RecreateAsync(existingTables, cancellation);
             await transaction.CommitAsync(cancellation);
         }
 
         progress.Report("collecting statistics");
-        foreach (var sql in Analyze())
+        foreach (var sql in GetAnalyzeStatements())
             await ExecuteAsync(sql, cancellation);
     }
 
@@ -78,36 +79,38 @@ internal abstract class TableInitializer(
     protected abstract Task LoadAsync(CancellationToken cancellation);
 
     /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
-    protected abstract IEnumerable<(string Step, string Sql)> Finish();
+    protected abstract IEnumerable<(string Step, string Sql)> GetPostLoadSteps();
 
     protected Task ExecuteAsync(string sql, CancellationToken cancellation, params NpgsqlParameter[] parameters) =>
         connection.RunAsync(sql, cancellation, parameters);
 
-    private async Task MakeAsync(Dictionary<string, string> present, CancellationToken cancellation)
+    private async Task RecreateAsync(Dictionary<string, string> existingTables, CancellationToken cancellation)
     {
-        if (present.Count > 0)
+        if (existingTables.Count > 0)
         {
-            progress.Report($"dropping the existing tables ({present.GetValueOrDefault(MainTable, "incomplete")})");
-            await ExecuteAsync($"DROP TABLE {string.Join(", ", present.Keys)}", cancellation);
+            progress.Report(
+                $"dropping the existing tables ({existingTables.GetValueOrDefault(MainTable, "incomplete")})"
+            );
+            await ExecuteAsync($"DROP TABLE {string.Join(", ", existingTables.Keys)}", cancellation);
         }
 
         await CreateAsync(cancellation);
         foreach (var table in Tables)
-            await CommentAsync(table, table == MainTable ? $"{mark}: loading" : mark, cancellation);
+            await CommentAsync(table, table == MainTable ? $"{commentPrefix}: loading" : commentPrefix, cancellation);
         await LoadAsync(cancellation);
-        foreach (var (step, sql) in Finish())
+        foreach (var (step, sql) in GetPostLoadSteps())
         {
             progress.Report($"creating {step}");
             await ExecuteAsync(sql, cancellation);
         }
 
-        await CommentAsync(MainTable, Done, cancellation);
+        await CommentAsync(MainTable, LoadedComment, cancellation);
     }
 
     /// <summary>
     /// Statements that collect statistics for the planner and for size estimates. They cannot run in a transaction.
     /// </summary>
-    private IEnumerable<string> Analyze() =>
+    private IEnumerable<string> GetAnalyzeStatements() =>
         dialect == Dialect.CockroachDb
             ? Tables.Select(t => $"CREATE STATISTICS dcp_init FROM {t}")
             : [$"VACUUM (ANALYZE) {string.Join(", ", Tables)}"];
@@ -131,11 +134,14 @@ internal abstract class TableInitializer(
         return found.ToDictionary(table => table.Name, table => table.Comment);
     }
 
-    private void CheckOwnership(Dictionary<string, string> present)
+    private void CheckOwnership(Dictionary<string, string> existingTables)
     {
         string[] others =
         [
-            .. present.Where(p => !p.Value.StartsWith(mark, StringComparison.Ordinal)).Select(p => p.Key).Order(),
+            .. existingTables
+                .Where(p => !p.Value.StartsWith(commentPrefix, StringComparison.Ordinal))
+                .Select(p => p.Key)
+                .Order(),
         ];
         if (others.Length > 0)
         {

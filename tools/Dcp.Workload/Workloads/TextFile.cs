@@ -9,7 +9,7 @@ namespace Dcp.Workload.Workloads;
 /// </summary>
 internal static class TextFile
 {
-    private static readonly (byte[] Mark, Encoding Encoding)[] Marked =
+    private static readonly (byte[] Mark, Encoding Encoding)[] ByteOrderMarks =
     [
         ([0xEF, 0xBB, 0xBF], new UTF8Encoding(false, throwOnInvalidBytes: true)),
         ([0xFF, 0xFE], new UnicodeEncoding(bigEndian: false, byteOrderMark: false, throwOnInvalidBytes: true)),
@@ -37,22 +37,26 @@ internal static class TextFile
 
     internal static string Decode(string path, byte[] bytes)
     {
-        var (mark, encoding) = Marked.FirstOrDefault(one => bytes.AsSpan().StartsWith(one.Mark));
-        encoding ??= Marked[0].Encoding;
+        var (mark, encoding) = ByteOrderMarks.FirstOrDefault(entry => bytes.AsSpan().StartsWith(entry.Mark));
+        encoding ??= ByteOrderMarks[0].Encoding;
         var text = bytes.AsSpan(mark?.Length ?? 0);
         try
         {
             var decoded = encoding.GetString(text);
-            var nothing = decoded.IndexOf('\0', StringComparison.Ordinal);
-            return nothing < 0 ? decoded : throw Refuse(path, decoded.AsSpan(0, nothing).Count('\n'), "a zero byte");
+            var nulIndex = decoded.IndexOf('\0', StringComparison.Ordinal);
+            return nulIndex < 0
+                ? decoded
+                : throw CreateEncodingError(path, decoded.AsSpan(0, nulIndex).Count('\n'), "a zero byte");
         }
         catch (DecoderFallbackException e)
         {
-            var wrong = e.BytesUnknown is { Length: > 0 } unknown ? $"the byte 0x{unknown[0]:X2}" : "half a character";
-            throw Refuse(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), wrong);
+            var invalidAt = e.BytesUnknown is { Length: > 0 } unknown
+                ? $"the byte 0x{unknown[0]:X2}"
+                : "half a character";
+            throw CreateEncodingError(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), invalidAt);
         }
     }
 
-    private static BadInputException Refuse(string path, int lines, string what) =>
+    private static BadInputException CreateEncodingError(string path, int lines, string what) =>
         new($"{path}:{lines + 1}: {what} is not valid UTF-8 text; save the file as UTF-8");
 }

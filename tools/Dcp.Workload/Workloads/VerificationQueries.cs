@@ -11,7 +11,7 @@ namespace Dcp.Workload.Workloads;
 internal sealed class VerificationQueries(NpgsqlConnection connection)
 {
     /// <summary>Maximum example rows per failed check.</summary>
-    public const int MostExamples = 5;
+    public const int MaxExamples = 5;
 
     private readonly List<WorkloadCheck> _checks = [];
 
@@ -37,20 +37,20 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
 
     /// <param name="sql">A query that returns one number.</param>
     public async Task<long> CountAsync(string sql, CancellationToken cancellation) =>
-        Convert.ToInt64(await connection.AskAsync<object>(sql, cancellation), CultureInfo.InvariantCulture);
+        Convert.ToInt64(await connection.QueryScalarAsync<object>(sql, cancellation), CultureInfo.InvariantCulture);
 
     /// <summary>Runs a check and records its result.</summary>
     /// <param name="checkedRows">Number of rows that the check covers.</param>
     /// <param name="violations">A query with one text column, which identifies and describes each violation.</param>
-    public async Task CheckAsync(string claim, long checkedRows, string violations, CancellationToken cancellation)
+    public async Task CheckAsync(string invariant, long checkedRows, string violations, CancellationToken cancellation)
     {
         var found = await connection.ReadAsync(
-            $"SELECT v.what, count(*) OVER () FROM ({violations}) AS v (what) LIMIT {MostExamples}",
+            $"SELECT v.what, count(*) OVER () FROM ({violations}) AS v (what) LIMIT {MaxExamples}",
             row => (What: row.GetString(0), All: row.GetInt64(1)),
             cancellation
         );
         _checks.Add(
-            new WorkloadCheck(claim, checkedRows, found.FirstOrDefault().All, [.. found.Select(one => one.What)])
+            new WorkloadCheck(invariant, checkedRows, found.FirstOrDefault().All, [.. found.Select(item => item.What)])
         );
     }
 }

@@ -11,21 +11,21 @@ internal sealed class WorkloadArgument
     /// </summary>
     public const string TransactionPooling = "txn_pooling";
 
-    private readonly Func<string, string?> _read;
+    private readonly Func<string, string?> _parse;
 
     private WorkloadArgument(
         string name,
-        string? whenMissing,
+        string? defaultValue,
         string allowed,
-        string meaning,
-        Func<string, string?> read
+        string description,
+        Func<string, string?> parse
     )
     {
         Name = name;
-        Default = whenMissing;
-        Allowed = allowed;
-        Meaning = meaning;
-        _read = read;
+        Default = defaultValue;
+        AllowedValues = allowed;
+        Description = description;
+        _parse = parse;
     }
 
     public string Name { get; }
@@ -34,17 +34,23 @@ internal sealed class WorkloadArgument
     public string? Default { get; }
 
     /// <summary>Describes the allowed values, for error messages and listings.</summary>
-    public string Allowed { get; }
+    public string AllowedValues { get; }
 
-    public string Meaning { get; }
+    public string Description { get; }
 
     public bool IsFlag { get; private init; }
 
     public bool IsNumber { get; private init; }
 
     /// <summary>An integer from <paramref name="minimum"/> to <paramref name="maximum"/>.</summary>
-    public static WorkloadArgument Number(string name, long whenMissing, long minimum, long maximum, string meaning) =>
-        new(name, Format(whenMissing), $"{minimum} to {maximum}", meaning, text =>
+    public static WorkloadArgument Number(
+        string name,
+        long defaultValue,
+        long minimum,
+        long maximum,
+        string description
+    ) =>
+        new(name, Format(defaultValue), $"{minimum} to {maximum}", description, text =>
             long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
             && value >= minimum
             && value <= maximum
@@ -55,23 +61,23 @@ internal sealed class WorkloadArgument
             IsNumber = true,
         };
 
-    public static WorkloadArgument Flag(string name, string meaning, bool whenMissing = false) =>
-        new(name, whenMissing ? "true" : "false", "true or false", meaning, text => text.ToUpperInvariant() switch
+    public static WorkloadArgument Flag(string name, string description, bool defaultValue = false) =>
+        new(name, defaultValue ? "true" : "false", "true or false", description, text => text.ToUpperInvariant() switch
             {
                 "TRUE" or "1" => "true",
                 "FALSE" or "0" => "false",
                 _ => null,
             }) { IsFlag = true };
 
-    /// <summary>Accepts any text. The argument is required if <paramref name="whenMissing"/> is null.</summary>
-    public static WorkloadArgument Text(string name, string? whenMissing, string meaning) =>
-        new(name, whenMissing, "any text or number", meaning, text => text);
+    /// <summary>Accepts any text. The argument is required if <paramref name="defaultValue"/> is null.</summary>
+    public static WorkloadArgument Text(string name, string? defaultValue, string description) =>
+        new(name, defaultValue, "any text or number", description, text => text);
 
     /// <summary>Parses a value as written in JSON.</summary>
     /// <returns>The normalized value, as it appears in results.</returns>
     /// <exception cref="BadInputException">The value is invalid or out of range.</exception>
-    public string Read(string text) =>
-        _read(text) ?? throw new BadInputException($"argument {Name}: '{text}' is invalid; expected {Allowed}");
+    public string Parse(string text) =>
+        _parse(text) ?? throw new BadInputException($"argument {Name}: '{text}' is invalid; expected {AllowedValues}");
 
     private static string Format(long value) => value.ToString(CultureInfo.InvariantCulture);
 }

@@ -7,40 +7,40 @@ namespace Dcp.Workload.Workloads;
 /// <summary>The arguments of one run: the user's validated values plus the defaults. Immutable.</summary>
 internal sealed class WorkloadArguments
 {
-    private readonly IReadOnlyList<WorkloadArgument> _known;
+    private readonly IReadOnlyList<WorkloadArgument> _definitions;
     private readonly Dictionary<string, string> _values;
 
-    private WorkloadArguments(IReadOnlyList<WorkloadArgument> known, Dictionary<string, string> values)
+    private WorkloadArguments(IReadOnlyList<WorkloadArgument> definitions, Dictionary<string, string> values)
     {
-        _known = known;
+        _definitions = definitions;
         _values = values;
     }
 
     /// <summary>Validates the user's arguments.</summary>
     /// <exception cref="BadInputException">An argument is unknown or missing, or a value is invalid.</exception>
-    public static WorkloadArguments Check(
-        IReadOnlyList<WorkloadArgument> known,
+    public static WorkloadArguments Validate(
+        IReadOnlyList<WorkloadArgument> definitions,
         IReadOnlyDictionary<string, string> given
     )
     {
         Dictionary<string, string> values = [];
         foreach (var (name, text) in given)
         {
-            var argument = known.FirstOrDefault(a => a.Name == name)
+            var argument = definitions.FirstOrDefault(a => a.Name == name)
                 ?? throw new BadInputException(
-                    $"unknown argument '{name}'; available: {string.Join(", ", known.Select(a => a.Name))}"
+                    $"unknown argument '{name}'; available: {string.Join(", ", definitions.Select(a => a.Name))}"
                 );
-            values[name] = argument.Read(text);
+            values[name] = argument.Parse(text);
         }
 
-        foreach (var argument in known)
+        foreach (var argument in definitions)
         {
             if (!values.ContainsKey(argument.Name))
                 values[argument.Name] = argument.Default
-                    ?? throw new BadInputException($"argument {argument.Name} is required: {argument.Meaning}");
+                    ?? throw new BadInputException($"argument {argument.Name} is required: {argument.Description}");
         }
 
-        return new WorkloadArguments(known, values);
+        return new WorkloadArguments(definitions, values);
     }
 
     /// <summary>
@@ -80,14 +80,15 @@ internal sealed class WorkloadArguments
     }
 
     /// <summary>Returns true if the flag exists and is set.</summary>
-    public bool Has(string flag) => _values.TryGetValue(flag, out var value) && value == "true";
+    public bool IsSet(string flag) => _values.TryGetValue(flag, out var value) && value == "true";
 
-    public int Int(string name) => int.Parse(_values[name], CultureInfo.InvariantCulture);
+    public int GetInt(string name) => int.Parse(_values[name], CultureInfo.InvariantCulture);
 
-    public long Long(string name) => long.Parse(_values[name], CultureInfo.InvariantCulture);
+    public long GetLong(string name) => long.Parse(_values[name], CultureInfo.InvariantCulture);
 
-    public string Text(string name) => _values[name];
+    public string GetText(string name) => _values[name];
 
     /// <summary>All arguments as text, in the workload's order.</summary>
-    public IReadOnlyDictionary<string, string> ToDictionary() => _known.ToDictionary(a => a.Name, a => _values[a.Name]);
+    public IReadOnlyDictionary<string, string> ToDictionary() =>
+        _definitions.ToDictionary(a => a.Name, a => _values[a.Name]);
 }

@@ -18,9 +18,9 @@ internal static class WorkloadRegistry
     /// <exception cref="BadInputException">The name is unknown, or a script is invalid.</exception>
     public static IWorkload Find(string name)
     {
-        if (All.FirstOrDefault(w => w.Name == name) is IWorkload known)
-            return known;
-        return ScriptChoice.IsOne(name)
+        if (All.FirstOrDefault(w => w.Name == name) is IWorkload builtIn)
+            return builtIn;
+        return ScriptChoice.IsScriptName(name)
             ? new ScriptWorkload(name, ScriptChoice.Read(name))
             : throw new BadInputException(
                 $"unknown workload '{name}'; available: {string.Join(", ", All.Select(w => w.Name))}, "
@@ -30,5 +30,5 @@ internal static class WorkloadRegistry
 
     /// <summary>A hint to append to a missing-table error, naming the command that creates the table, if any.</summary>
     public static string HintForMissingTable(string name) =>
-        ScriptChoice.IsOne(name) ? "" : $"; run 'dcp workload init {name}' to create the tables";
+        ScriptChoice.IsScriptName(name) ? "" : $"; run 'dcp workload init {name}' to create the tables";
 }

@@ -13,14 +13,14 @@ namespace Dcp.Workload.Workloads;
 /// <param name="Isolation">
 /// The isolation level of the explicit transaction. If unspecified, Npgsql requests READ COMMITTED.
 /// </param>
-/// <param name="NeedsLast">Skips the step if an earlier one failed.</param>
+/// <param name="SkipsAfterFailure">Skips the step if an earlier one failed.</param>
 internal readonly record struct WorkloadTransaction(
     string Name,
     Func<WorkloadConnection, CancellationToken, Task>? RunAsync,
     bool IsExplicit = false,
     int? Retries = null,
     IsolationLevel Isolation = IsolationLevel.Unspecified,
-    bool NeedsLast = false
+    bool SkipsAfterFailure = false
 )
 {
     /// <summary>The isolation level that a plain BEGIN gets on this kind of database.</summary>

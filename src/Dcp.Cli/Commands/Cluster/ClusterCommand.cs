@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Dcp.Cluster;
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Cli.Commands.Cluster;
 
@@ -11,27 +11,27 @@ internal static class ClusterCommand
         new("cluster", "Manage a high-availability cluster based on Corosync and Pacemaker.")
         {
             ClusterInitCommand.Create(),
-            Join(),
-            Apply(),
+            CreateJoin(),
+            CreateApply(),
             ClusterStatusCommand.Create(),
-            Move(),
-            Restart(),
-            Maintenance(),
-            Leave(),
+            CreateMove(),
+            CreateRestart(),
+            CreateMaintenance(),
+            CreateLeave(),
         };
 
-    /// <summary>As <see cref="Verb.Runs"/>.</summary>
-    internal static Command Acts(this Command command, Func<ParseResult, CancellationToken, Task<int>> act) =>
-        command.Runs(
-            (parsed, interruption) => act(parsed, interruption.Token),
-            interrupted: "interrupted; nothing was changed"
+    /// <summary>As <see cref="Verb.WithAction"/>.</summary>
+    internal static Command WithAction(this Command command, Func<ParseResult, CancellationToken, Task<int>> action) =>
+        command.WithAction(
+            (parsed, interruption) => action(parsed, interruption.Token),
+            interruptedMessage: "interrupted; nothing was changed"
         );
 
-    private static Command Join()
+    private static Command CreateJoin()
     {
         Argument<FileInfo> bundle = new("bundle") { Description = "The file created by 'dcp cluster init'." };
         Command command = new("join", "Add this host to the cluster. Run it again to apply changes.") { bundle };
-        return command.Acts(
+        return command.WithAction(
             async (parsed, cancellation) =>
             {
                 RequireRoot();
@@ -42,12 +42,12 @@ internal static class ClusterCommand
                     )
                 )
                     await Console.Out.WriteLineAsync(line);
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }
 
-    private static Command Apply()
+    private static Command CreateApply()
     {
         Argument<FileInfo> bundle = new("bundle") { Description = "The file created by 'dcp cluster init'." };
         Command command = new(
@@ -57,19 +57,19 @@ internal static class ClusterCommand
         {
             bundle,
         };
-        return command.Acts(
+        return command.WithAction(
             async (parsed, _) =>
             {
-                var read = ClusterBundle.Read(parsed.GetRequiredValue(bundle).FullName);
-                new ClusterMember().RequireOwn(read);
-                var changed = await CibChange.ApplyAsync(read);
+                var loaded = ClusterBundle.Read(parsed.GetRequiredValue(bundle).FullName);
+                new ClusterMember().RequireSameCluster(loaded);
+                var changed = await CibUpdater.ApplyAsync(loaded);
                 await Console.Out.WriteLineAsync(changed.Count == 0 ? "nothing changed" : string.Join('\n', changed));
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }
 
-    private static Command Move()
+    private static Command CreateMove()
     {
         Argument<string> vip = new("vip") { Description = "The VIP's name in the status: vip1, vip2, ..." };
         Argument<string?> to = new("to")
@@ -78,32 +78,32 @@ internal static class ClusterCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         Command command = new("move", "Drain a virtual IP address and move it to another host.") { vip, to };
-        return command.Acts(
+        return command.WithAction(
             async (parsed, _) =>
             {
                 await ClusterControl.MoveAsync(parsed.GetRequiredValue(vip), parsed.GetValue(to));
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }
 
-    private static Command Restart()
+    private static Command CreateRestart()
     {
         Command command = new(
             "restart",
             "Restart dcp on this host, for an upgrade or a new port. Its VIPs are drained and moved first."
         );
-        return command.Acts(
+        return command.WithAction(
             async (parsed, cancellation) =>
             {
                 var node = await PoolerRestart.RunAsync(cancellation);
                 await Console.Out.WriteLineAsync($"dcp has restarted on {node}");
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }
 
-    private static Command Maintenance()
+    private static Command CreateMaintenance()
     {
         Argument<string> state = new("state") { Description = "on or off" };
         state.AcceptOnlyFromAmong("on", "off");
@@ -111,25 +111,25 @@ internal static class ClusterCommand
         {
             state,
         };
-        return command.Acts(
+        return command.WithAction(
             async (parsed, _) =>
             {
-                await ClusterControl.MaintainAsync(parsed.GetRequiredValue(state) == "on");
-                return ExitCode.Done;
+                await ClusterControl.SetMaintenanceAsync(parsed.GetRequiredValue(state) == "on");
+                return ExitCode.Success;
             }
         );
     }
 
-    private static Command Leave()
+    private static Command CreateLeave()
     {
         Command command = new("leave", "Move all resources off this host and remove it from the cluster.");
-        return command.Acts(
+        return command.WithAction(
             async (parsed, _) =>
             {
                 RequireRoot();
-                Membership.RequireOurs();
+                ClusterOwnership.RequireDcpCluster();
                 await new ClusterMember().LeaveAsync();
-                return ExitCode.Done;
+                return ExitCode.Success;
             }
         );
     }

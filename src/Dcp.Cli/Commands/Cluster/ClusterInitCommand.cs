@@ -2,7 +2,7 @@ using System.CommandLine;
 using Dcp.Cluster;
 using Dcp.Cluster.Config;
 using Dcp.Cluster.Corosync;
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
 
 namespace Dcp.Cli.Commands.Cluster;
@@ -33,7 +33,7 @@ internal static class ClusterInitCommand
             s_file,
             s_output,
         };
-        return command.Acts(
+        return command.WithAction(
             (parsed, _) => RunAsync(parsed.GetRequiredValue(s_file).FullName, parsed.GetRequiredValue(s_output))
         );
     }
@@ -46,8 +46,8 @@ internal static class ClusterInitCommand
         {
             if (config.ClusterEntries.Count == 0)
                 throw new ClusterInputException($"{file} has no [cluster] section");
-            (cluster, var more) = ClusterConfigReader.Read(config);
-            problems = [.. problems, .. more];
+            (cluster, var clusterProblems) = ClusterConfigReader.Read(config);
+            problems = [.. problems, .. clusterProblems];
         }
 
         foreach (var problem in problems.Where(problem => problem.Severity != ProblemSeverity.Note))
@@ -59,9 +59,9 @@ internal static class ClusterInitCommand
 
         var before = File.Exists(output) ? ClusterBundle.Read(output) : null;
         var bundle = ClusterBundle.Create(cluster, await File.ReadAllTextAsync(file), before?.AuthKey);
-        if (before is not null && NodeNumbers.Problem(before.CorosyncConf, bundle.CorosyncConf) is { } conflict)
+        if (before is not null && NodeIds.ValidateChange(before.CorosyncConf, bundle.CorosyncConf) is { } conflict)
             throw new ClusterInputException(conflict);
-        var differences = before is null ? [] : bundle.Differences(before);
+        var differences = before is null ? [] : bundle.FindDifferences(before);
         if (before is null || differences.Count > 0)
             bundle.Write(output);
         await Console.Out.WriteLineAsync(
@@ -76,12 +76,12 @@ internal static class ClusterInitCommand
                 "the hosts have changed: run 'dcp cluster leave' on each removed host, 'dcp cluster apply' on one "
                     + "remaining host, then 'dcp cluster join' on each remaining host, and finally on each new host"
             );
-        foreach (var silent in await HostCheck.SilentAsync(bundle))
-            await Console.Error.WriteLineAsync($"dcp: {silent} does not respond to ping from this host");
+        foreach (var unreachable in await HostCheck.FindUnreachableAsync(bundle))
+            await Console.Error.WriteLineAsync($"dcp: {unreachable} does not respond to ping from this host");
         if (cluster.Fencing.Count == 0 && cluster.WatchdogSeconds is null)
             await Console.Error.WriteLineAsync(
                 "dcp: fence = none: an isolated host keeps its VIPs, so two hosts may hold the same address"
             );
-        return ExitCode.Done;
+        return ExitCode.Success;
     }
 }

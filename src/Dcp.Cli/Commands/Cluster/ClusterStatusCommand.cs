@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Dcp.Cluster.Pacemaker;
-using Dcp.Cluster.Real;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Cli.Commands.Cluster;
 
@@ -22,31 +22,31 @@ internal static class ClusterStatusCommand
         {
             s_json,
         };
-        return command.Acts((parsed, _) => RunAsync(parsed.GetValue(s_json)));
+        return command.WithAction((parsed, _) => RunAsync(parsed.GetValue(s_json)));
     }
 
     private static async Task<int> RunAsync(bool isJson)
     {
-        var view = await ClusterControl.ViewAsync();
-        var findings = Diagnosis.Of(
+        var view = await ClusterControl.GetViewAsync();
+        var findings = ClusterDiagnosis.Analyze(
             view,
             await QuorumView.ReadAsync(),
             view.Fencing && await Watchdog.IsRunningAsync()
         );
         await Console.Out.WriteAsync(
             isJson
-                ? JsonSerializer.Serialize(ClusterReport.Of(view, findings), ClusterReportJson.Default.ClusterReport)
+                ? JsonSerializer.Serialize(ClusterReport.From(view, findings), ClusterReportJson.Default.ClusterReport)
                     + "\n"
                 : ClusterControl.Describe(view, findings)
         );
-        return findings.Count == 0 ? ExitCode.Done : ExitCode.Violation;
+        return findings.Count == 0 ? ExitCode.Success : ExitCode.Violation;
     }
 }
 
 /// <summary>The state for programs.</summary>
 internal sealed record ClusterReport(
     bool Well,
-    IReadOnlyList<Finding> Findings,
+    IReadOnlyList<ClusterFinding> Findings,
     bool Quorum,
     string? Coordinator,
     bool Fencing,
@@ -55,7 +55,7 @@ internal sealed record ClusterReport(
     IReadOnlyDictionary<string, string?> Addresses
 )
 {
-    internal static ClusterReport Of(ClusterView view, IReadOnlyList<Finding> findings) =>
+    internal static ClusterReport From(ClusterView view, IReadOnlyList<ClusterFinding> findings) =>
         new(
             findings.Count == 0,
             findings,
@@ -74,7 +74,7 @@ internal sealed record ClusterReport(
                 )),
             ],
             view.Resources.Where(found => found.IsVip)
-                .ToDictionary(found => found.Name, found => view.HostOf(found.Name))
+                .ToDictionary(found => found.Name, found => view.FindHost(found.Name))
         );
 }
 

@@ -16,5 +16,5 @@ internal abstract class Command(string name, bool takesArgument = true, bool nee
     /// Runs the command and sends the answer, on the session's reactor. The caller has already checked the client's
     /// rights and the number of arguments.
     /// </summary>
-    internal abstract Task RunAsync(ConsoleCall call);
+    internal abstract Task RunAsync(ConsoleContext call);
 }

@@ -29,14 +29,14 @@ internal static class CommandTable
     /// <summary>
     /// Finds and runs a command. Sends an error if <paramref name="text"/> is null or an unknown command.
     /// </summary>
-    internal static async Task RunAsync(ConsoleCall call, CommandText? text)
+    internal static async Task RunAsync(ConsoleContext call, ParsedCommand? text)
     {
         if (text is null || Find(text) is not { } command || (!command.TakesArgument && text.Argument.Length > 0))
             call.SyntaxError();
         else if (command.NeedsAdmin && !call.IsAdmin)
             call.Error("admin access needed");
-        else if (text.IsForAllNodes && command is NodeCommand forAll)
-            await AllNodes.RunAsync(call, forAll);
+        else if (text.IsForAllNodes && command is NodeCommand nodeCommand)
+            await ClusterBroadcast.RunAsync(call, nodeCommand);
         else if (text.IsForAllNodes)
             call.Error($"{command.Name} does not support CLUSTER");
         else
@@ -44,7 +44,7 @@ internal static class CommandTable
     }
 
     /// <summary>Changes a target; <paramref name="text"/> is null if it is invalid.</summary>
-    internal static Task RunAsync(ConsoleCall call, TargetCommandText? text)
+    internal static Task RunAsync(ConsoleContext call, ParsedTargetCommand? text)
     {
         if (call.IsAdmin)
             SetTargetCommand.Run(call, text);
@@ -54,14 +54,14 @@ internal static class CommandTable
     }
 
     /// <summary>The command, if nodes may send it to each other; otherwise null.</summary>
-    internal static NodeCommand? FindForNodes(CommandText text) => Find(text) as NodeCommand;
+    internal static NodeCommand? FindForNodes(ParsedCommand text) => Find(text) as NodeCommand;
 
-    private static Command? Find(CommandText text)
+    private static Command? Find(ParsedCommand text)
     {
         // Drivers use SELECT to ask for values.
-        var command = text.Word.Equals("select", StringComparison.OrdinalIgnoreCase)
+        var command = text.Verb.Equals("select", StringComparison.OrdinalIgnoreCase)
             ? s_show
-            : s_byName.GetValueOrDefault(text.Word);
+            : s_byName.GetValueOrDefault(text.Verb);
         return command is SetCommand == (text.Value is not null) ? command : null;
     }
 }

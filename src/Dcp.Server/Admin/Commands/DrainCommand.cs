@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
-using Dcp.Server.Metrics;
 using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -13,16 +13,16 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class DrainCommand() : Command("DRAIN")
 {
-    private static readonly TimeSpan s_defaultLimit = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
 
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         var words = call.Argument.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (
             words.Length is < 1 or > 2
             || !IPAddress.TryParse(words[0], out var address)
-            || LimitOf(words) is not { } limit
+            || ParseTimeout(words) is not { } limit
         )
         {
             call.Error("DRAIN requires an address and an optional timeout in milliseconds, in double quotes");
@@ -31,37 +31,37 @@ internal sealed class DrainCommand() : Command("DRAIN")
 
         call.Host.Draining.Begin(address);
         call.Log(Name);
-        var began = call.Session.Reactor.Clock.GetTimestamp();
-        var isCut = false;
+        var startedAt = call.Session.Reactor.Clock.GetTimestamp();
+        var hasForcedClose = false;
         while (true)
         {
-            var isOver = call.Session.Reactor.Clock.GetElapsedTime(began) >= limit;
-            var left = await call.Host.DrainAsync(address, all: isOver);
+            var isTimedOut = call.Session.Reactor.Clock.GetElapsedTime(startedAt) >= limit;
+            var left = await call.Host.DrainAsync(address, force: isTimedOut);
             if (left == 0)
                 break;
-            if (isOver && !isCut)
-                call.Host.Log.Note($"drain: timed out, disconnecting {Plural.Of(left, "client")} of {address}");
-            isCut = isOver;
-            var timer = call.Session.Reactor.Schedule(s_look, call.Session.Signal.Set);
-            var isAlive = await call.Session.PauseAsync();
+            if (isTimedOut && !hasForcedClose)
+                call.Host.Log.Note($"drain: timed out, disconnecting {Plural.Format(left, "client")} of {address}");
+            hasForcedClose = isTimedOut;
+            var timer = call.Session.Reactor.Schedule(s_pollInterval, call.Session.Signal.Set);
+            var isAlive = await call.Session.WaitForEventAsync();
             timer.Cancel();
             if (!isAlive)
                 break;
-            if (call.Host.Draining.IsDrained(address))
+            if (call.Host.Draining.IsDraining(address))
                 continue;
             call.Error($"ACCEPT canceled the drain of {address} before all clients had disconnected");
             return;
         }
 
         // dcp does not know whether a frontend's client is in a transaction, so these all stay to the end.
-        call.Control.Frontends.CutAt(local => DrainedAddresses.IsAt(local, address));
+        call.Control.Frontends.TerminateAt(local => DrainingAddresses.Matches(local, address));
         call.Host.Draining.Finish(address);
-        call.Host.ReleaseHeld();
-        call.Answer(Name);
+        call.Host.AcceptHeldConnections();
+        call.Complete(Name);
     }
 
-    private static TimeSpan? LimitOf(string[] words) =>
-        words.Length < 2 ? s_defaultLimit
+    private static TimeSpan? ParseTimeout(string[] words) =>
+        words.Length < 2 ? s_defaultTimeout
         : int.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out var limit)
             ? TimeSpan.FromMilliseconds(limit)
         : null;

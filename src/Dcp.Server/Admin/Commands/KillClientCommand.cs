@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>KILL_CLIENT id</c>: disconnects the client with this id from SHOW CLIENTS.</summary>
 internal sealed class KillClientCommand() : Command("KILL_CLIENT")
 {
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         if (!long.TryParse(call.Argument, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
         {
@@ -15,7 +15,7 @@ internal sealed class KillClientCommand() : Command("KILL_CLIENT")
         }
 
         if (await KillAsync(call.Host, id))
-            call.Answer(Name);
+            call.Complete(Name);
         else
             call.Error("client not found");
     }

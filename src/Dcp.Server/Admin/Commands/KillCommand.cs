@@ -9,43 +9,43 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class KillCommand() : NodeCommand("KILL")
 {
-    internal override async Task RunHereAsync(CommandCall call)
+    internal override async Task RunLocalAsync(CommandContext call)
     {
         var host = call.Host;
-        if (host.Pools.AllPaused)
+        if (host.Pools.IsAllPaused)
         {
             call.Error("already suspended/paused");
             return;
         }
 
-        HashSet<Database> doomed;
+        HashSet<Database> databases;
         if (call.Argument.Length == 0)
         {
-            doomed = [.. host.Pools.All.Select(pool => pool.Database)];
+            databases = [.. host.Pools.All.Select(pool => pool.Database)];
         }
         else
         {
             if (call.FindDatabase("kill") is not { } database)
                 return;
-            doomed = [database];
+            databases = [database];
         }
 
         call.Log(Name);
-        await KillAsync(host, doomed);
-        call.Answer(Name);
+        await KillAsync(host, databases);
+        call.Complete(Name);
     }
 
     /// <summary>Pauses these databases, disconnects their clients and closes their servers. Any thread.</summary>
-    internal static async Task KillAsync(SessionHost host, HashSet<Database> doomed)
+    internal static async Task KillAsync(SessionHost host, HashSet<Database> databases)
     {
-        PoolSet.Pause(doomed);
-        host.Stop(StopRequest.Killed, session => session.Pool is { } pool && doomed.Contains(pool.Database));
+        PoolSet.Pause(databases);
+        host.Stop(StopRequest.Killed, session => session.Pool is { } pool && databases.Contains(pool.Database));
         // Each reactor has ended its sessions before it handles this call.
         await host.CollectAsync(_ => true);
-        foreach (var pool in doomed.SelectMany(database => database.AllPools))
+        foreach (var pool in databases.SelectMany(database => database.AllPools))
         {
-            pool.CloseListening("killed");
-            pool.ForgetWelcome();
+            pool.CloseListeners("killed");
+            pool.ClearLoginParameters();
         }
     }
 }

@@ -8,24 +8,24 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class PauseCommand() : NodeCommand("PAUSE")
 {
-    internal override async Task RunHereAsync(CommandCall call)
+    internal override async Task RunLocalAsync(CommandContext call)
     {
         var pools = call.Host.Pools;
-        if (pools.AllPaused || call.Host.IsSuspended)
+        if (pools.IsAllPaused || call.Host.IsSuspended)
         {
             call.Error("already suspended/paused");
             return;
         }
 
         Func<bool> isPaused;
-        IEnumerable<Pool> concerned;
+        IEnumerable<Pool> affected;
         Action resume;
         if (call.Argument.Length == 0)
         {
             call.Log(Name);
             pools.PauseAll();
-            concerned = pools.All;
-            isPaused = () => pools.AllPaused;
+            affected = pools.All;
+            isPaused = () => pools.IsAllPaused;
             resume = pools.ResumeAll;
         }
         else
@@ -34,20 +34,20 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
                 return;
             call.Log(Name);
             PoolSet.Pause([database]);
-            concerned = database.AllPools;
+            affected = database.AllPools;
             isPaused = () => database.IsPaused;
             resume = () => PoolSet.Resume([database]);
         }
 
         if (
             !await call.WaitUntilAsync(
-                () => !isPaused() || concerned.All(pool => pool.Snapshot().Servers.Count == 0),
+                () => !isPaused() || affected.All(pool => pool.Snapshot().Servers.Count == 0),
                 resume
             )
         )
             return;
         if (isPaused())
-            call.Answer(Name);
+            call.Complete(Name);
         else
             call.Error("resumed before all server connections were closed");
     }

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 
 namespace Dcp.Server.Admin.Commands;
@@ -7,14 +7,14 @@ namespace Dcp.Server.Admin.Commands;
 /// <c>RECONNECT_CLIENTS [db [time]]</c>: disconnects all present clients between two transactions, one after the other
 /// within the time, so that they connect again, perhaps to another node. Answers at once, with their number.
 /// </summary>
-internal sealed class ReconnectClientsCommand() : NodeCommand(CommandParser.Timed)
+internal sealed class ReconnectClientsCommand() : NodeCommand(CommandParser.TimedCommand)
 {
-    private static readonly TimeSpan s_usual = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_defaultDuration = TimeSpan.FromMinutes(1);
 
-    internal override async Task RunHereAsync(CommandCall call)
+    internal override async Task RunLocalAsync(CommandContext call)
     {
-        var length = s_usual;
-        if (call.Time is { } time && !Kinds.Seconds.TryParse(time, out length))
+        var duration = s_defaultDuration;
+        if (call.Time is { } time && !ValueKinds.Seconds.TryParse(time, out duration))
         {
             call.Error($"{Name} expects a duration such as 90 or 5min, not '{time}'");
             return;
@@ -23,22 +23,22 @@ internal sealed class ReconnectClientsCommand() : NodeCommand(CommandParser.Time
         HashSet<Database> databases;
         if (call.Argument.Length == 0)
         {
-            databases = [.. call.Host.Catalog.Databases];
+            databases = [.. call.Host.Registry.Databases];
         }
         else
         {
-            if (call.FindDatabase("reconnect clients of", known: true) is not { } database)
+            if (call.FindDatabase("reconnect clients of", mustExist: true) is not { } database)
                 return;
             databases = [database];
         }
 
         call.Log(Name);
-        ReconnectRound round = new(call.Reactor.Now, call.Reactor.ToTicks(length));
+        ReconnectWindow round = new(call.Reactor.Now, call.Reactor.ToTicks(duration));
         foreach (var database in databases)
-            database.Reconnecting = round;
+            database.PendingReconnect = round;
         var clients = await call.Host.CollectAsync(session =>
             session.Pool is { } pool && databases.Contains(pool.Database)
         );
-        call.Answer($"{Name} {clients.Count(isOne => isOne)}");
+        call.Complete($"{Name} {clients.Count(isOne => isOne)}");
     }
 }

@@ -5,14 +5,14 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
 {
-    internal override Task RunHereAsync(CommandCall call)
+    internal override Task RunLocalAsync(CommandContext call)
     {
         if (call.FindPools("reconnect") is not { } pools)
             return Task.CompletedTask;
         call.Log(Name);
         foreach (var pool in pools)
             pool.Reconnect();
-        call.Answer(Name);
+        call.Complete(Name);
         return Task.CompletedTask;
     }
 }

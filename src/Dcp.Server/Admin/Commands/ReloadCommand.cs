@@ -8,7 +8,7 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: false)
 {
-    internal override async Task RunHereAsync(CommandCall call)
+    internal override async Task RunLocalAsync(CommandContext call)
     {
         call.Log(Name);
         var problems = await call.Reactor.OffloadAsync(() =>
@@ -17,7 +17,7 @@ internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: fal
             return call.Control.Reload();
         });
         if (problems is null)
-            call.Answer(Name);
+            call.Complete(Name);
         else
             call.Error("RELOAD failed, see logs for additional details", SqlState.ConfigurationFileError);
     }

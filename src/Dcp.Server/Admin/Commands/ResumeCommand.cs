@@ -5,7 +5,7 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>RESUME [db]</c>: ends PAUSE or KILL.</summary>
 internal sealed class ResumeCommand() : NodeCommand("RESUME")
 {
-    internal override Task RunHereAsync(CommandCall call)
+    internal override Task RunLocalAsync(CommandContext call)
     {
         var pools = call.Host.Pools;
         if (call.Argument.Length == 0)
@@ -20,11 +20,11 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
             if (call.Host.IsSuspended)
             {
                 call.Host.Resume();
-                call.Answer(Name);
+                call.Complete(Name);
                 return Task.CompletedTask;
             }
 
-            if (!pools.AllPaused)
+            if (!pools.IsAllPaused)
             {
                 call.Error("pooler is not paused/suspended");
                 return Task.CompletedTask;
@@ -34,7 +34,7 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
         }
         else
         {
-            if (call.FindDatabase("resume", known: true) is not { } database)
+            if (call.FindDatabase("resume", mustExist: true) is not { } database)
                 return Task.CompletedTask;
             call.Log(Name);
             if (!database.IsPaused)
@@ -46,7 +46,7 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
             PoolSet.Resume([database]);
         }
 
-        call.Answer(Name);
+        call.Complete(Name);
         return Task.CompletedTask;
     }
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -8,13 +8,13 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class SetCommand() : Command("SET", needsAdmin: false)
 {
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         // All clients may set parameters that are ignored.
         if (DriverSettings.Find(call.Argument) is not null)
         {
             call.Notice("SET ignored");
-            call.Answer("SET");
+            call.Complete("SET");
             return;
         }
 
@@ -29,6 +29,6 @@ internal sealed class SetCommand() : Command("SET", needsAdmin: false)
         if (change.Outcome is SettingOutcome.Unknown or SettingOutcome.BadValue)
             call.Error("SET failed", detail: change.Text);
         else
-            call.Answer($"SET {call.Argument}={call.Value}");
+            call.Complete($"SET {call.Argument}={call.Value}");
     }
 }

@@ -10,13 +10,13 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal static class SetTargetCommand
 {
-    private const int MostPercent = 25_600;
+    private const int MaxPercent = 25_600;
 
     /// <summary>The allowed weights.</summary>
-    internal static string Weights { get; } =
-        $"0 to {TargetEntry.MostWeight}, or a percentage of the configured weight";
+    internal static string AllowedWeights { get; } =
+        $"0 to {TargetEntry.MaxWeight}, or a percentage of the configured weight";
 
-    internal static void Run(ConsoleCall call, TargetCommandText? text)
+    internal static void Run(ConsoleContext call, ParsedTargetCommand? text)
     {
         if (text is null)
         {
@@ -26,7 +26,7 @@ internal static class SetTargetCommand
             return;
         }
 
-        if (!TargetSets.Of(call.Control, text.Owner).Any())
+        if (!TargetSets.Find(call.Control, text.Owner).Any())
         {
             call.Error($"no such frontend or database with targets: {text.Owner}");
             return;
@@ -39,35 +39,37 @@ internal static class SetTargetCommand
             "maint" => AdminState.Maint,
             _ => null,
         };
-        var weight = WeightOf(text.Value);
-        if (text.What == "STATE" && state is null)
+        var weight = ParseWeight(text.Value);
+        if (text.Property == "STATE" && state is null)
         {
             call.Error($"STATE must be ready, drain or maint, not '{text.Value}'");
         }
-        else if (text.What == "WEIGHT" && weight is null)
+        else if (text.Property == "WEIGHT" && weight is null)
         {
-            call.Error($"WEIGHT must be {Weights}, not '{text.Value}'");
+            call.Error($"WEIGHT must be {AllowedWeights}, not '{text.Value}'");
         }
         else
         {
-            var isState = text.What == "STATE";
-            if (!TargetSets.Set(call.Control, text.Owner, text.Name, isState ? state : null, isState ? null : weight))
+            var isState = text.Property == "STATE";
+            if (
+                !TargetSets.TrySet(call.Control, text.Owner, text.Name, isState ? state : null, isState ? null : weight)
+            )
             {
                 call.Error($"no such target in {text.Owner}: {text.Name}");
                 return;
             }
 
             call.Host.Log.Note(
-                $"target {text.Owner}/{text.Name}: {text.What.ToLowerInvariant()} set to {text.Value} on the console"
+                $"target {text.Owner}/{text.Name}: {text.Property.ToLowerInvariant()} set to {text.Value} on the console"
             );
-            call.Answer("SET");
+            call.Complete("SET");
         }
     }
 
     /// <summary>
     /// The weight in a text, calculated from a target's entry; null if the text is invalid. Half of 1 is 0.5, not 0.
     /// </summary>
-    internal static Func<TargetEntry, double>? WeightOf(string text)
+    internal static Func<TargetEntry, double>? ParseWeight(string text)
     {
         var isPercent = text.EndsWith('%');
         if (
@@ -79,8 +81,8 @@ internal static class SetTargetCommand
             )
         )
             return null;
-        if (number > (isPercent ? MostPercent : TargetEntry.MostWeight))
+        if (number > (isPercent ? MaxPercent : TargetEntry.MaxWeight))
             return null;
-        return isPercent ? entry => Math.Min(TargetEntry.MostWeight, entry.Weight * number / 100.0) : _ => number;
+        return isPercent ? entry => Math.Min(TargetEntry.MaxWeight, entry.Weight * number / 100.0) : _ => number;
     }
 }

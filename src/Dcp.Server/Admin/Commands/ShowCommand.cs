@@ -5,12 +5,12 @@ namespace Dcp.Server.Admin.Commands;
 /// <summary><c>SHOW name</c>: each name has a <see cref="Show"/>.</summary>
 internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
 {
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         if (DriverSettings.Find(call.Argument) is { } setting)
         {
-            call.Answer(
-                ColumnList.Of(setting.Name),
+            call.Complete(
+                ColumnList.Parse(setting.Name),
                 [
                     [setting.Value],
                 ]
@@ -21,7 +21,7 @@ internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
         if (call.Argument.Equals("help", StringComparison.OrdinalIgnoreCase))
         {
             call.Notice("Console usage", Help.Text);
-            call.Answer("SHOW");
+            call.Complete("SHOW");
         }
         else if (call.Argument.Equals("fds", StringComparison.OrdinalIgnoreCase))
         {
@@ -30,9 +30,9 @@ internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
             else
                 call.Error("admin access needed");
         }
-        else if (ShowTable.Find(call.Argument, call.Control.HasPeerColumns) is { } show)
+        else if (ShowTable.Find(call.Argument, call.Control.UsesPgBouncerColumns) is { } show)
         {
-            call.Answer(show.Columns, await show.RowsAsync(call));
+            call.Complete(show.Columns, await show.RowsAsync(call));
         }
         else
         {

@@ -7,7 +7,7 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class ShutdownCommand() : Command("SHUTDOWN")
 {
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         ShutdownMode? mode = call.Argument.ToUpperInvariant() switch
         {
@@ -28,13 +28,13 @@ internal sealed class ShutdownCommand() : Command("SHUTDOWN")
         if (mode != ShutdownMode.Immediate)
         {
             call.Control.Shutdown(mode.Value);
-            call.Answer(Name);
+            call.Complete(Name);
             return;
         }
 
         // With a reason set, the client gets no more data, and sees only the end of its connection.
         call.Session.Finish("SHUTDOWN command");
         call.Control.Shutdown(mode.Value);
-        while (await call.Session.PauseAsync()) { }
+        while (await call.Session.WaitForEventAsync()) { }
     }
 }

@@ -10,19 +10,19 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false)
 {
-    private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         var host = call.Host;
         var session = call.Session;
-        if (host.Pools.AllPaused || host.IsSuspended)
+        if (host.Pools.IsAllPaused || host.IsSuspended)
         {
             call.Error("already suspended/paused");
             return;
         }
 
-        if (host.Catalog.Databases.Any(database => database.IsPaused))
+        if (host.Registry.Databases.Any(database => database.IsPaused))
         {
             call.Error("cannot suspend with paused databases");
             return;
@@ -30,33 +30,33 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
 
         call.Log(Name);
         host.Suspend(session);
-        session.Canceled = host.Resume;
+        session.CancelCallback = host.Resume;
         try
         {
             await WaitAsync(call, host, session);
         }
         finally
         {
-            session.Canceled = null;
+            session.CancelCallback = null;
         }
     }
 
-    private async Task WaitAsync(ConsoleCall call, SessionHost host, ClientSession session)
+    private async Task WaitAsync(ConsoleContext call, SessionHost host, ClientSession session)
     {
-        var began = session.Reactor.Now;
+        var startedAt = session.Reactor.Now;
         while (host.IsSuspended)
         {
-            if ((await host.CollectAsync(other => other.IsQuiet)).TrueForAll(isQuiet => isQuiet))
+            if ((await host.CollectAsync(other => other.IsFlushed)).TrueForAll(isQuiet => isQuiet))
             {
-                call.Answer(Name);
+                call.Complete(Name);
                 return;
             }
 
             var limit = host.Settings.SuspendTimeout;
-            if (limit > TimeSpan.Zero && session.Reactor.Elapsed(began, session.Reactor.Now) >= limit)
-                host.Stop(StopRequest.SuspendTimeout, other => !other.IsQuiet);
-            var timer = session.Reactor.Schedule(s_look, session.Signal.Set);
-            var isAlive = await session.PauseAsync();
+            if (limit > TimeSpan.Zero && session.Reactor.Elapsed(startedAt, session.Reactor.Now) >= limit)
+                host.Stop(StopRequest.SuspendTimeout, other => !other.IsFlushed);
+            var timer = session.Reactor.Schedule(s_pollInterval, session.Signal.Set);
+            var isAlive = await session.WaitForEventAsync();
             timer.Cancel();
             if (!isAlive)
                 return;

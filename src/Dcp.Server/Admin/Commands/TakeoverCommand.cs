@@ -8,10 +8,10 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: false)
 {
-    internal override async Task RunAsync(ConsoleCall call)
+    internal override async Task RunAsync(ConsoleContext call)
     {
         var session = call.Session;
-        if (!Access.IsOwnProcess(session))
+        if (!ConsoleAccess.IsProcessOwner(session))
         {
             call.Error("TAKEOVER is only allowed over the Unix socket, for the user that dcp runs as");
             return;
@@ -23,13 +23,13 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
             return;
         }
 
-        if (call.Host.Pools.AllPaused || call.Host.IsSuspended)
+        if (call.Host.Pools.IsAllPaused || call.Host.IsSuspended)
         {
             call.Error("cannot take over while paused or suspended");
             return;
         }
 
-        if (!call.Control.BeginDeparture())
+        if (!call.Control.TryBeginHandover())
         {
             call.Error("another process is already taking over");
             return;
@@ -39,13 +39,13 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
         var channel = -1;
         try
         {
-            TaskCompletionSource<int> given = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            session.Connection.GiveAway(given.SetResult);
-            channel = await given.Task;
+            TaskCompletionSource<int> detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            session.Connection.HandOff(detached.SetResult);
+            channel = await detached.Task;
         }
         finally
         {
-            call.Control.Depart(channel);
+            call.Control.HandOver(channel);
         }
 
         session.Finish("takeover");

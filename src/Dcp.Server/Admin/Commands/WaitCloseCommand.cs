@@ -8,18 +8,18 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
 {
-    internal override async Task RunHereAsync(CommandCall call)
+    internal override async Task RunLocalAsync(CommandContext call)
     {
         if (call.FindPools("wait in") is not { } pools)
             return;
         call.Log(Name);
         if (await call.WaitUntilAsync(() => !pools.Any(pool => IsClosing(pool))))
-            call.Answer(Name);
+            call.Complete(Name);
     }
 
     private static bool IsClosing(Pool pool)
     {
         var snapshot = pool.Snapshot();
-        return snapshot.Servers.Concat(snapshot.Listening).Any(server => server.CloseNeeded is not null);
+        return snapshot.Servers.Concat(snapshot.Listening).Any(server => server.CloseReason is not null);
     }
 }

@@ -10,10 +10,10 @@ internal sealed class AddressesShow()
         "listening:i = 0 if dcp cannot listen there; see SHOW PROBLEMS"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        from address in call.Host.Catalog.Config.Addresses.Values
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+        from address in call.Host.Registry.Config.Addresses.Values
         let isOpen = call.Control.ListensOn(address.Address)
         from name in address.Names
         orderby address.Address.ToString(), name.Key
-        select (string?[])[address.Address.ToString(), name.Key, name.Value, Cell.Of(isOpen)];
+        select (string?[])[address.Address.ToString(), name.Key, name.Value, Cell.Format(isOpen)];
 }

@@ -15,18 +15,18 @@ internal sealed class BudgetShow()
         "state = local node: shared, or why it is not sharing; others: member, off, in doubt or may hold all"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from part in call.Control.Cluster?.Budgets ?? []
         select new string?[]
         {
             part.Budget,
             part.Node,
-            Cell.Of(part.Total),
-            Cell.Of(part.Guaranteed),
-            Cell.Of(part.Held),
-            Cell.Of(part.Guaranteed + part.Held),
-            part.Used is { } used ? Cell.Of(used) : null,
-            part.Demand is { } demand ? Cell.Of(demand) : null,
+            Cell.Format(part.Total),
+            Cell.Format(part.Guaranteed),
+            Cell.Format(part.Held),
+            Cell.Format(part.Guaranteed + part.Held),
+            part.Used is { } used ? Cell.Format(used) : null,
+            part.Demand is { } demand ? Cell.Format(demand) : null,
             part.State,
         };
 }

@@ -2,10 +2,10 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>All clients that have logged in, including those of the console.</summary>
 internal sealed class ClientsShow(string name)
-    : Show(name, [.. SocketColumns.Usual, "pinned = why the client is pinned to its server connection, if it is"])
+    : Show(name, [.. SocketColumns.Standard, "pinned = why the client is pinned to its server connection, if it is"])
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call) =>
-        from row in await SocketRows.ClientsAsync(call.Host)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call) =>
+        from row in await SocketRows.ReadClientsAsync(call.Host)
         where !row.InLogin
-        select (string?[])[.. row.Cells(withBuffers: false), row.Pinned];
+        select (string?[])[.. row.Cells(withBuffers: false), row.PinReason];
 }

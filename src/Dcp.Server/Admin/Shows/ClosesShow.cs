@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -11,6 +11,8 @@ internal sealed class ClosesShow()
         "count:q = connections closed"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        call.Host.Log.Closes.All.Select(entry => new[] { entry.Side.ToLabel(), entry.Reason, Cell.Of(entry.Count) });
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+        call.Host.Log.Closes.All.Select(entry =>
+            new[] { entry.Side.ToLabel(), entry.Reason, Cell.Format(entry.Increment) }
+        );
 }

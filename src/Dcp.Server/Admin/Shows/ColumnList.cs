@@ -9,15 +9,16 @@ namespace Dcp.Server.Admin.Shows;
 internal static class ColumnList
 {
     private const int NumericOid = 1700;
-    private const string Meaning = " = ";
+    private const string DescriptionSeparator = " = ";
 
-    internal static IReadOnlyList<FieldDescription> Of(params string[] columns) => [.. columns.Select(Column)];
+    internal static IReadOnlyList<FieldDescription> Parse(params string[] columns) => [.. columns.Select(ParseColumn)];
 
     /// <summary>Empty where the list does not say it.</summary>
-    internal static string MeaningOf(string column) => string.Join(Meaning, column.Split(Meaning)[1..]);
+    internal static string GetDescription(string column) =>
+        string.Join(DescriptionSeparator, column.Split(DescriptionSeparator)[1..]);
 
-    private static FieldDescription Column(string text) =>
-        text.Split(Meaning)[0].Split(':') switch
+    private static FieldDescription ParseColumn(string text) =>
+        text.Split(DescriptionSeparator)[0].Split(':') switch
         {
             [var name, "i"] => FieldDescription.Int4(name),
             [var name, "q"] => FieldDescription.Int8(name),

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -12,11 +12,11 @@ internal sealed class ConfigShow()
         "changeable = whether SET and RELOAD can change it"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
         var settings = call.Host.Settings;
         return SettingsTable.All.Select(setting =>
-            new[] { setting.Name, setting.Format(settings), setting.Default, Cell.YesNo(setting.Changeable) }
+            new[] { setting.Name, setting.Format(settings), setting.Default, Cell.YesNo(setting.IsChangeable) }
         );
     }
 }

@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 
 namespace Dcp.Server.Admin.Shows;
@@ -30,66 +30,66 @@ internal sealed class DatabasesShow()
     /// <summary>PgBouncer's value for its own database.</summary>
     internal const int ConsolePoolSize = 2;
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
-        List<string?[]> rows = [.. call.Host.Catalog.Databases.Select(database => Row(call, database))];
-        rows.Add(ConsoleRow(call.Host.Settings, call.Host.Catalog.ConsoleClients.Taken));
+        List<string?[]> rows = [.. call.Host.Registry.Databases.Select(database => Row(call, database))];
+        rows.Add(ConsoleRow(call.Host.Settings, call.Host.Registry.ConsoleClientLimit.Count));
         return rows.OrderBy(row => row[0], StringComparer.Ordinal);
     }
 
-    private static string?[] Row(ConsoleCall call, Database database)
+    private static string?[] Row(ConsoleContext call, Database database)
     {
         var entry = database.Config;
-        var settings = call.Host.Catalog.Config.SettingsOf(entry);
+        var settings = call.Host.Registry.Config.GetSettings(entry);
         return
         [
             database.Name,
             entry.Host,
-            Cell.Of(entry.Ports[0]),
+            Cell.Format(entry.Ports[0]),
             entry.DbName,
             entry.User,
-            Cell.Of(Size(database, settings)),
-            Cell.Of(settings.MinPoolSize),
-            Cell.Of(settings.ReservePoolSize),
+            Cell.Format(GetPoolSize(database, settings)),
+            Cell.Format(settings.MinPoolSize),
+            Cell.Format(settings.ReservePoolSize),
             Cell.Seconds(settings.ServerLifetime),
-            entry.Own.Has("pool_mode") ? Kinds.PoolMode.Format(settings.PoolMode) : null,
-            Balance(entry),
-            Cell.Of(settings.MaxDbConnections),
-            Cell.Of(database.Budget.Taken),
-            Cell.Of(settings.MaxDbClientConnections),
-            Cell.Of(database.Clients.Taken),
-            Cell.Of(database.IsPaused),
-            Cell.Of(database.IsDisabled),
+            entry.Overrides.Has("pool_mode") ? ValueKinds.PoolMode.Format(settings.PoolMode) : null,
+            GetBalance(entry),
+            Cell.Format(settings.MaxDbConnections),
+            Cell.Format(database.ServerLimit.Count),
+            Cell.Format(settings.MaxDbClientConnections),
+            Cell.Format(database.ClientLimit.Count),
+            Cell.Format(database.IsPaused),
+            Cell.Format(database.IsDisabled),
         ];
     }
 
     /// <summary>The value of load_balance_hosts if there are several hosts; otherwise null.</summary>
-    internal static string? Balance(DatabaseConfig database) =>
-        database.Host?.Contains(',') == true ? Kinds.LoadBalanceHosts.Format(database.LoadBalanceHosts) : null;
+    internal static string? GetBalance(DatabaseConfig database) =>
+        database.Host?.Contains(',') == true ? ValueKinds.LoadBalanceHosts.Format(database.LoadBalanceHosts) : null;
 
-    /// <summary>The pool size. If sizes steer themselves, the largest present one.</summary>
-    private static int Size(Database database, PoolerSettings settings) =>
+    /// <summary>The pool size. With automatic sizing, the largest current one.</summary>
+    private static int GetPoolSize(Database database, PoolerSettings settings) =>
         settings.AutoSize is { } bounds
-            ? database.Pools.All.Select(pool => pool.Size).DefaultIfEmpty(bounds.Start).Max()
+            ? database.Pools.All.Select(pool => pool.Size).DefaultIfEmpty(bounds.InitialSize).Max()
             : settings.PoolSize;
 
     private static string?[] ConsoleRow(PoolerSettings settings, int clients) =>
         [
             DcpConfig.ConsoleDatabase,
             null,
-            Cell.Of(settings.ListenPort),
+            Cell.Format(settings.ListenPort),
             DcpConfig.ConsoleDatabase,
             DcpConfig.ConsoleDatabase,
-            Cell.Of(ConsolePoolSize),
+            Cell.Format(ConsolePoolSize),
             "0",
-            Cell.Of(settings.ReservePoolSize),
+            Cell.Format(settings.ReservePoolSize),
             Cell.Seconds(settings.ServerLifetime),
-            Kinds.PoolMode.Format(PoolMode.Statement),
+            ValueKinds.PoolMode.Format(PoolMode.Statement),
             null,
-            Cell.Of(settings.MaxDbConnections),
+            Cell.Format(settings.MaxDbConnections),
             "0",
-            Cell.Of(settings.MaxDbClientConnections),
-            Cell.Of(clients),
+            Cell.Format(settings.MaxDbClientConnections),
+            Cell.Format(clients),
             "0",
             "0",
         ];

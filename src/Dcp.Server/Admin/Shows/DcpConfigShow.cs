@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -11,11 +11,11 @@ internal sealed class DcpConfigShow()
         "source = file and line, environment variable, `command line`, `SET` or a default"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
-        var config = call.Host.Catalog.Config;
+        var config = call.Host.Registry.Config;
         return SettingsTable.All.Select(setting =>
-            new[] { setting.Name, setting.Format(config.Pooler), config.SourceOf(setting.Name) }
+            new[] { setting.Name, setting.Format(config.Pooler), config.DescribeSource(setting.Name) }
         );
     }
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -10,25 +10,25 @@ internal sealed class DcpStatsShow()
     : Show(
         "DCP_STATS",
         [
-            .. StatsShow.ColumnNames(StatsFigures.Names.SkipLast(1)),
-            .. StatsFigures.MoreNames.Select(name => $"total_{name}:n"),
-            .. StatsFigures.MoreNames.Select(name => $"avg_{name}:n"),
+            .. StatsShow.ColumnNames(StatsValues.Names.SkipLast(1)),
+            .. StatsValues.ExtraNames.Select(name => $"total_{name}:n"),
+            .. StatsValues.ExtraNames.Select(name => $"avg_{name}:n"),
         ]
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from database in call.Stats.ByDatabase()
         let total = database.Value
         let average = call.Stats.History.Average(database.Key, total)
         select (string?[])
             [
                 database.Key,
-                .. StatsFigures
-                    .Choose(total, isPeer: true)
+                .. StatsValues
+                    .SelectStandard(total, isPgBouncer: true)
                     .SkipLast(1)
-                    .Concat(StatsFigures.Choose(average, isPeer: true).SkipLast(1))
-                    .Concat(StatsFigures.More(total))
-                    .Concat(StatsFigures.More(average))
-                    .Select(Cell.Of),
+                    .Concat(StatsValues.SelectStandard(average, isPgBouncer: true).SkipLast(1))
+                    .Concat(StatsValues.SelectExtra(total))
+                    .Concat(StatsValues.SelectExtra(average))
+                    .Select(Cell.Format),
             ];
 }

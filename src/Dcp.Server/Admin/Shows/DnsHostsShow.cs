@@ -6,17 +6,20 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class DnsHostsShow()
     : Show("DNS_HOSTS", "hostname = host name", "ttl:q = seconds until the next lookup", "addrs = resolved addresses")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        from host in call.Host.Pools.Resolver.Known
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+        from host in call.Host.Pools.Resolver.CachedNames
         orderby host.Name
         select new string?[]
         {
             host.Name,
-            Cell.Of((long)host.Left.TotalSeconds),
-            string.Join(',', host.Addresses.Select(address => Text(address, call.Control.HasPeerColumns))),
+            Cell.Format((long)host.Remaining.TotalSeconds),
+            string.Join(
+                ',',
+                host.Addresses.Select(address => FormatAddress(address, call.Control.UsesPgBouncerColumns))
+            ),
         };
 
     /// <summary>PgBouncer adds a port to each address, which is 0.</summary>
-    private static string Text(IPAddress address, bool isPeer) =>
-        isPeer ? new IPEndPoint(address, 0).ToString() : address.ToString();
+    private static string FormatAddress(IPAddress address, bool isPgBouncer) =>
+        isPgBouncer ? new IPEndPoint(address, 0).ToString() : address.ToString();
 }

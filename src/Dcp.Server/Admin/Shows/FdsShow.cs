@@ -21,7 +21,7 @@ internal static class FdsShow
 
     private static readonly IReadOnlyList<FieldDescription> s_columns =
     [
-        .. ColumnList.Of(
+        .. ColumnList.Parse(
             "fd:i",
             "task",
             "user",
@@ -40,13 +40,13 @@ internal static class FdsShow
         new FieldDescription("scram_server_key", ByteaOid),
     ];
 
-    internal static async Task RunAsync(ConsoleCall call)
+    internal static async Task RunAsync(ConsoleContext call)
     {
         List<string?[]> rows =
         [
-            .. call.Control.Listeners.Select(listener => Pooler(listener, call.Host.Settings.ListenPort)),
+            .. call.Control.Listeners.Select(listener => ListenerRow(listener, call.Host.Settings.ListenPort)),
         ];
-        foreach (var found in await call.Host.CollectAsync(RowsOf))
+        foreach (var found in await call.Host.CollectAsync(SessionRows))
             rows.AddRange(found);
         foreach (var reactor in call.Host.Reactors)
         {
@@ -56,30 +56,30 @@ internal static class FdsShow
                 rows.AddRange(
                     await ReactorCall.RunAsync(reactor, () =>
                         servers
-                            .Where(server => server is { LinkedTo: 0, Connection.IsHere: true })
-                            .SelectMany(server => Of(server, 0))
+                            .Where(server => server is { LinkedClientId: 0, Connection.IsOnCurrentReactor: true })
+                            .SelectMany(server => ServerRows(server, 0))
                             .ToList()
                     )
                 );
             }
         }
 
-        if (call.Host.IsSuspended && Access.IsOwnProcess(call.Session))
+        if (call.Host.IsSuspended && ConsoleAccess.IsProcessOwner(call.Session))
             await SendAsync(call, rows);
         else
-            call.Answer(s_columns, rows);
+            call.Complete(s_columns, rows);
     }
 
     /// <summary>
     /// Sends the rows with their sockets through a blocking channel. The console continues on it afterwards.
     /// </summary>
-    private static async Task SendAsync(ConsoleCall call, List<string?[]> rows)
+    private static async Task SendAsync(ConsoleContext call, List<string?[]> rows)
     {
         var session = call.Session;
         var reactor = session.Reactor;
-        TaskCompletionSource<int> given = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        session.Connection.GiveAway(given.SetResult);
-        if (await given.Task is not (>= 0 and var descriptor))
+        TaskCompletionSource<int> detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        session.Connection.HandOff(detached.SetResult);
+        if (await detached.Task is not (>= 0 and var descriptor))
             return;
         using DescriptorChannel channel = new(descriptor);
         await reactor.OffloadAsync(() =>
@@ -102,22 +102,22 @@ internal static class FdsShow
             session.Connection = connection;
             connection.Owner = session.Signal;
         });
-        call.Answer("SHOW");
+        call.Complete("SHOW");
     }
 
-    private static string?[] Pooler((EndPoint EndPoint, int Descriptor) listener, int unixPort)
+    private static string?[] ListenerRow((EndPoint EndPoint, int Descriptor) listener, int unixPort)
     {
         var (address, port) = Address(listener.EndPoint, unixPort);
-        return [Cell.Of(listener.Descriptor), "pooler", null, null, address, port, "0", "0", .. new string?[7]];
+        return [Cell.Format(listener.Descriptor), "pooler", null, null, address, port, "0", "0", .. new string?[7]];
     }
 
     /// <summary>The rows of a client and its server, if it has one. On their reactor.</summary>
-    private static List<string?[]> RowsOf(ClientSession session)
+    private static List<string?[]> SessionRows(ClientSession session)
     {
-        if (session.IsConsole || session.Pool is not { } pool || !session.Connection.CanGiveAway)
+        if (session.IsConsole || session.Pool is not { } pool || !session.Connection.CanHandOff)
             return [];
         var server = session.Lease.Server;
-        if (server?.Connection is { CanGiveAway: false })
+        if (server?.Connection is { CanHandOff: false })
             return [];
         var (address, port) = Address(session.Connection.RemoteEndPoint, session.Host.Settings.ListenPort);
         var link = server?.Connection?.Descriptor ?? 0;
@@ -137,13 +137,13 @@ internal static class FdsShow
             ),
         ];
         if (server is not null)
-            rows.AddRange(Of(server, session.Connection.Descriptor));
+            rows.AddRange(ServerRows(server, session.Connection.Descriptor));
         return rows;
     }
 
-    private static IEnumerable<string?[]> Of(ServerConnection server, int link)
+    private static IEnumerable<string?[]> ServerRows(ServerConnection server, int link)
     {
-        if (server.State == ServerState.Closed || server.Connection is not { CanGiveAway: true } connection)
+        if (server.State == ServerState.Closed || server.Connection is not { CanHandOff: true } connection)
             yield break;
         var (address, port) = Address(server.EndPoint, server.Target?.Port ?? 0);
         var secret =
@@ -177,19 +177,19 @@ internal static class FdsShow
         ScramKeys? keys
     ) =>
         [
-            Cell.Of(descriptor),
+            Cell.Format(descriptor),
             task,
             user,
             pool.Database.Name,
             address,
             port,
-            Cell.Of(cancel),
-            Cell.Of(link),
+            Cell.Format(cancel),
+            Cell.Format(link),
             parameters["client_encoding"],
             parameters["standard_conforming_strings"],
             parameters["DateStyle"],
             parameters["TimeZone"],
-            pool.Set.Catalog.Config.Secrets.Find(user) is null ? pool.Database.Learned(user)?.Text : null,
+            pool.Set.Registry.Config.Secrets.Find(user) is null ? pool.Database.FindCachedSecret(user)?.Text : null,
             keys is null ? null : $"\\x{Convert.ToHexStringLower(keys.ClientKey)}",
             keys is null ? null : $"\\x{Convert.ToHexStringLower(keys.ServerKey)}",
         ];
@@ -197,7 +197,7 @@ internal static class FdsShow
     private static (string? Address, string Port) Address(EndPoint? endPoint, int unixPort) =>
         endPoint switch
         {
-            IPEndPoint ip => (ip.Address.ToString(), Cell.Of(ip.Port)),
-            _ => ("unix", Cell.Of(unixPort)),
+            IPEndPoint ip => (ip.Address.ToString(), Cell.Format(ip.Port)),
+            _ => ("unix", Cell.Format(unixPort)),
         };
 }

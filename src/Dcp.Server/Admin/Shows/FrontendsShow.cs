@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Frontends;
 
 namespace Dcp.Server.Admin.Shows;
@@ -27,26 +27,26 @@ internal sealed class FrontendsShow()
         "targets:i = total servers"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         call.Control.Frontends.All.Select(frontend => Row(frontend.Snapshot()));
 
     private static string?[] Row(FrontendSnapshot frontend) =>
         [
             frontend.Config.Name,
             string.Join(", ", frontend.Config.Binds),
-            Kinds.Balance.Format(frontend.Config.Balance),
-            Cell.Of(frontend.Sessions),
-            Cell.Of(frontend.Peak),
-            Cell.Of(frontend.Config.MaxConn),
-            Cell.Of(frontend.Waiting),
-            Cell.Of(frontend.WaitingPeak),
-            Cell.Of(frontend.Total),
-            Cell.Of(frontend.Received),
-            Cell.Of(frontend.Sent),
-            Cell.Of(frontend.Denied),
-            Cell.Of(frontend.Failed),
-            Cell.Of(frontend.Retries),
-            Cell.Of(frontend.Members.Count(member => member.IsUp)),
-            Cell.Of(frontend.Members.Count),
+            ValueKinds.Balance.Format(frontend.Config.Balance),
+            Cell.Format(frontend.Sessions),
+            Cell.Format(frontend.Peak),
+            Cell.Format(frontend.Config.MaxConn),
+            Cell.Format(frontend.Waiting),
+            Cell.Format(frontend.WaitingPeak),
+            Cell.Format(frontend.Total),
+            Cell.Format(frontend.BytesReceived),
+            Cell.Format(frontend.BytesSent),
+            Cell.Format(frontend.Denied),
+            Cell.Format(frontend.Failed),
+            Cell.Format(frontend.Retries),
+            Cell.Format(frontend.Members.Count(member => member.IsUp)),
+            Cell.Format(frontend.Members.Count),
         ];
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -19,18 +19,18 @@ internal sealed class HistogramsShow()
         "count:q = samples in this bucket (not cumulative)"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from pool in call.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         from kind in Latencies.Kinds
-        let counts = pool.LatenciesOf(kind).Counts
+        let counts = pool.GetLatencies(kind).Counts
         from bucket in Enumerable.Range(0, counts.Count)
         where counts[bucket] > 0
-        select new[] { pool.Database.Name, pool.User.Name, kind.ToLabel(), Bound(bucket), Cell.Of(counts[bucket]) };
+        select new[] { pool.Database.Name, pool.User.Name, kind.ToLabel(), Bound(bucket), Cell.Format(counts[bucket]) };
 
     /// <summary>Null for values above all bounds.</summary>
     private static string? Bound(int bucket) =>
-        bucket >= LatencyBuckets.Bounds
+        bucket >= LatencyBuckets.BoundCount
             ? null
             : (LatencyBuckets.Seconds(bucket) * 1e6).ToString("0.###", CultureInfo.InvariantCulture);
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Diagnosis;
+using Dcp.Server.Diagnostics;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -20,29 +20,29 @@ internal sealed class HoldersShow()
         "statement = current or last statement, normalized, if dcp has queried it"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
-        await call.Control.Diagnoses.WatchAsync();
-        return (await Holder.ReadAllAsync(call.Host))
+        await call.Control.Diagnostics.WatchAsync();
+        return (await ServerHolder.ReadAllAsync(call.Host))
             .OrderBy(holder => holder.Since)
-            .Select(holder => Row(holder, call.Control.Diagnoses.ViewOf(holder.Pool)));
+            .Select(holder => Row(holder, call.Control.Diagnostics.GetActivity(holder.Pool)));
     }
 
-    private static string?[] Row(Holder holder, DatabaseView? view)
+    private static string?[] Row(ServerHolder holder, ActivitySnapshot? view)
     {
-        var backend = view?.Of(holder);
+        var backend = view?.FindBackend(holder);
         return
         [
             holder.Pool.Database.Name,
             holder.Pool.User.Name,
-            Cell.Of(holder.Id),
+            Cell.Format(holder.Id),
             holder.Application,
             holder.Address,
             holder.State,
-            Cell.Of((long)holder.For.TotalMilliseconds),
-            holder.Pins,
-            Cell.Of(holder.Process),
-            backend is not null && view!.BlockerOf(backend) is { } blocker ? Cell.Of(blocker) : null,
+            Cell.Format((long)holder.Duration.TotalMilliseconds),
+            holder.PinReason,
+            Cell.Format(holder.ProcessId),
+            backend is not null && view!.FindRootBlocker(backend) is { } blocker ? Cell.Format(blocker) : null,
             backend?.Statement,
         ];
     }

@@ -12,17 +12,17 @@ internal sealed class HostsShow()
         "guaranteed:i = connections guaranteed to this database"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        from host in call.Host.Catalog.Hosts.All
-        from part in host.Parts.DefaultIfEmpty((Database: "", Connections: 0, Guaranteed: 0))
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+        from host in call.Host.Registry.HostLimits.All
+        from part in host.UsageByDatabase.DefaultIfEmpty((Database: "", Connections: 0, Guaranteed: 0))
         orderby host.Name, part.Connections descending, part.Database
         select new string?[]
         {
             host.Name,
-            Cell.Of(host.Budget.Limit),
-            Cell.Of(host.Budget.Taken),
+            Cell.Format(host.Total.Max),
+            Cell.Format(host.Total.Count),
             part.Database.Length > 0 ? part.Database : null,
-            Cell.Of(part.Connections),
-            Cell.Of(part.Guaranteed),
+            Cell.Format(part.Connections),
+            Cell.Format(part.Guaranteed),
         };
 }

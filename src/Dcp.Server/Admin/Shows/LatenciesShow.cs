@@ -1,5 +1,5 @@
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -21,25 +21,25 @@ internal sealed class LatenciesShow()
         "max_us:q = maximum"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from pool in call.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         from kind in Latencies.Kinds
-        select Row(pool, kind, pool.LatenciesOf(kind));
+        select Row(pool, kind, pool.GetLatencies(kind));
 
-    private static string?[] Row(Pool pool, LatencyKind kind, LatencyFigures figures) =>
+    private static string?[] Row(Pool pool, LatencyKind kind, LatencyStats stats) =>
         [
             pool.Database.Name,
             pool.User.Name,
             kind.ToLabel(),
-            Cell.Of(figures.Count),
-            Microseconds(figures.Count == 0 ? 0 : figures.SumSeconds / figures.Count),
-            Microseconds(figures.Quantile(0.5)),
-            Microseconds(figures.Quantile(0.9)),
-            Microseconds(figures.Quantile(0.99)),
-            Microseconds(figures.Quantile(0.999)),
-            Microseconds(figures.Quantile(1)),
+            Cell.Format(stats.Count),
+            Microseconds(stats.Count == 0 ? 0 : stats.SumSeconds / stats.Count),
+            Microseconds(stats.Quantile(0.5)),
+            Microseconds(stats.Quantile(0.9)),
+            Microseconds(stats.Quantile(0.99)),
+            Microseconds(stats.Quantile(0.999)),
+            Microseconds(stats.Quantile(1)),
         ];
 
-    private static string Microseconds(double seconds) => Cell.Of((long)Math.Round(seconds * 1e6));
+    private static string Microseconds(double seconds) => Cell.Format((long)Math.Round(seconds * 1e6));
 }

@@ -8,31 +8,31 @@ namespace Dcp.Server.Admin.Shows;
 /// </summary>
 internal sealed class ListsShow() : Show("LISTS", "list = item type", "items:i = number of items")
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
         var host = call.Host;
         var states = await host.CollectAsync(session => session.State);
         var inLogin = states.Count(state => state == ClientState.Login);
         (string Name, int Items)[] lists =
         [
-            ("databases", host.Catalog.Databases.Count() + 1),
+            ("databases", host.Registry.Databases.Count() + 1),
             (
                 "users",
-                UsersShow.Names(host.Catalog.Config, host.Catalog.Accounts.Select(account => account.Name)).Count
+                UsersShow.Names(host.Registry.Config, host.Registry.Accounts.Select(account => account.Name)).Count
             ),
-            ("peers", host.Catalog.Config.Peers.Count),
+            ("peers", host.Registry.Config.Peers.Count),
             ("pools", host.Pools.All.Count + 1),
-            ("peer_pools", host.Catalog.Config.Peers.Count),
+            ("peer_pools", host.Registry.Config.Peers.Count),
             ("free_clients", 0),
             ("used_clients", states.Count - inLogin),
             ("login_clients", inLogin),
             ("free_servers", 0),
             ("used_servers", host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count)),
-            ("dns_names", host.Pools.Resolver.Known.Count()),
+            ("dns_names", host.Pools.Resolver.CachedNames.Count()),
             ("dns_zones", 0),
             ("dns_queries", 0),
             ("dns_pending", 0),
         ];
-        return lists.Select(list => new string?[] { list.Name, Cell.Of(list.Items) });
+        return lists.Select(list => new string?[] { list.Name, Cell.Format(list.Items) });
     }
 }

@@ -14,20 +14,20 @@ internal sealed class MemShow()
         "memtotal:i = total bytes"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
         var host = call.Host;
         long blocks = 0;
         foreach (var reactor in host.Reactors)
-            blocks += await ReactorCall.RunAsync(reactor, () => reactor.Blocks.Rented);
+            blocks += await ReactorCall.RunAsync(reactor, () => reactor.Blocks.RentedCount);
         var heap = GC.GetTotalMemory(forceFullCollection: false);
         var committed = GC.GetGCMemoryInfo().TotalCommittedBytes;
         var process = Environment.WorkingSet;
         return
         [
-            ["client_cache", null, Cell.Of(host.Clients), "0", null],
-            ["server_cache", null, Cell.Of(host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count)), "0", null],
-            ["iobuf_cache", null, Cell.Of(blocks), null, null],
+            ["client_cache", null, Cell.Format(host.ClientCount), "0", null],
+            ["server_cache", null, Cell.Format(host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count)), "0", null],
+            ["iobuf_cache", null, Cell.Format(blocks), null, null],
             [
                 "managed_heap",
                 "1",

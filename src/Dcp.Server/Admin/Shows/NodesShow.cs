@@ -12,14 +12,14 @@ internal sealed class NodesShow()
         "detail = problem description, if any"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from node in call.Control.Cluster?.Nodes ?? []
         select new string?[]
         {
             node.Name,
-            Cell.Of(node.Id),
+            Cell.Format(node.Id),
             node.State,
-            node.Process == 0 ? null : Cell.Of(node.Process),
+            node.Process == 0 ? null : Cell.Format(node.Process),
             node.Version,
             node.Detail,
         };

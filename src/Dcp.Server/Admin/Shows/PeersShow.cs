@@ -10,22 +10,22 @@ internal sealed class PeersShow()
         "pool_size:i = maximum concurrent cancel requests"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
-        var config = call.Host.Catalog.Config;
+        var config = call.Host.Registry.Config;
         var numbered =
             from peer in config.Peers.Values
             orderby peer.Id
             select new string?[]
             {
-                Cell.Of(peer.Id),
+                Cell.Format(peer.Id),
                 peer.Host,
-                Cell.Of(peer.Port),
-                Cell.Of(peer.PoolSize ?? Math.Max(0, config.Pooler.DefaultPoolSize)),
+                Cell.Format(peer.Port),
+                Cell.Format(peer.PoolSize ?? Math.Max(0, config.Pooler.DefaultPoolSize)),
             };
         var found =
-            from peer in call.Host.PeerGroup?.Others ?? []
-            select new string?[] { "0", $"{peer.Address}", Cell.Of(peer.Port), "0" };
+            from peer in call.Host.PeerGroup?.OtherPeers ?? []
+            select new string?[] { "0", $"{peer.Address}", Cell.Format(peer.Port), "0" };
         return numbered.Concat(found);
     }
 }

@@ -1,10 +1,10 @@
 using System.Globalization;
 using Dcp.Server.Pools;
-using Dcp.Server.Sizing;
+using Dcp.Server.PoolSizing;
 
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>The sizes of pools that steer themselves (pool_size = auto), with the figures behind them.</summary>
+/// <summary>The sizes of automatically sized pools (pool_size = auto), with the stats behind them.</summary>
 internal sealed class PoolSizesShow()
     : Show(
         "POOL_SIZES",
@@ -22,31 +22,31 @@ internal sealed class PoolSizesShow()
         "changes:q = changes of the best size"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from pool in call.Host.Pools.All
-        where pool.Steering is not null
+        where pool.AutoSizer is not null
         orderby pool.Database.Name, pool.User.Name
-        select Row(pool, pool.Steering!);
+        select Row(pool, pool.AutoSizer!);
 
-    private static string?[] Row(Pool pool, PoolSteering steering)
+    private static string?[] Row(Pool pool, PoolAutoSizer autoSizer)
     {
-        var controller = steering.Controller;
+        var controller = autoSizer.Controller;
         return
         [
             pool.Database.Name,
             pool.User.Name,
-            Cell.Of(steering.Size),
-            Cell.Of(controller.Center),
-            Cell.Of(controller.Bounds.Least),
-            Cell.Of(controller.Bounds.Most),
+            Cell.Format(autoSizer.Size),
+            Cell.Format(controller.Center),
+            Cell.Format(controller.Bounds.Min),
+            Cell.Format(controller.Bounds.Max),
             controller.Phase.ToLabel(),
-            Text(controller.Throughput, "0.0"),
-            Text(controller.Elasticity, "0.00"),
-            Text(steering.Signal.Pressure, "0.00"),
-            steering.Signal.Text,
-            Cell.Of(steering.Changes),
+            Format(controller.Throughput, "0.0"),
+            Format(controller.Elasticity, "0.00"),
+            Format(autoSizer.Load.Pressure, "0.00"),
+            autoSizer.Load.Text,
+            Cell.Format(autoSizer.ChangeCount),
         ];
     }
 
-    private static string Text(double number, string format) => number.ToString(format, CultureInfo.InvariantCulture);
+    private static string Format(double number, string format) => number.ToString(format, CultureInfo.InvariantCulture);
 }

@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 
 namespace Dcp.Server.Admin.Shows;
@@ -28,7 +28,7 @@ internal sealed class PoolsShow(string name)
         "pool_size:i = current limit on server connections"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
         var consoles = await call.Host.CollectAsync(session => session.IsConsole);
         List<string?[]> rows = [.. call.Host.Pools.All.Select(pool => Row(call, pool.Snapshot()))];
@@ -36,34 +36,34 @@ internal sealed class PoolsShow(string name)
         return rows.OrderBy(row => row[0], StringComparer.Ordinal).ThenBy(row => row[1], StringComparer.Ordinal);
     }
 
-    private static string?[] Row(ConsoleCall call, PoolSnapshot snapshot)
+    private static string?[] Row(ConsoleContext call, PoolSnapshot snapshot)
     {
         var pool = snapshot.Pool;
         var config = pool.Database.Config;
         var clock = call.Session.Reactor.Clock;
-        var wait = snapshot.OldestWait is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
+        var wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
         // Each cancel request has its own connection to the database.
-        var cancels = snapshot.Servers.Sum(server => server.CancelsUnderWay);
+        var cancels = snapshot.Servers.Sum(server => server.PendingCancels);
         return
         [
             pool.Database.Name,
             pool.User.Name,
-            Cell.Of(Math.Max(0, pool.Clients - snapshot.Waiting)),
-            Cell.Of(snapshot.Waiting),
-            Cell.Of(cancels),
+            Cell.Format(Math.Max(0, pool.ClientCount - snapshot.Waiting)),
+            Cell.Format(snapshot.Waiting),
+            Cell.Format(cancels),
             "0",
-            Cell.Of(snapshot.Active),
-            Cell.Of(cancels),
-            Cell.Of(snapshot.BeingCanceled),
-            Cell.Of(snapshot.Idle),
-            Cell.Of(snapshot.Used),
-            Cell.Of(snapshot.Tested),
-            Cell.Of(snapshot.Login),
+            Cell.Format(snapshot.Active),
+            Cell.Format(cancels),
+            Cell.Format(snapshot.BeingCanceled),
+            Cell.Format(snapshot.Idle),
+            Cell.Format(snapshot.Used),
+            Cell.Format(snapshot.Tested),
+            Cell.Format(snapshot.Login),
             Cell.Seconds(wait),
-            Cell.MicrosecondsLeft(wait),
-            Kinds.PoolMode.Format(pool.Settings.PoolMode),
-            DatabasesShow.Balance(config),
-            Cell.Of(pool.Size),
+            Cell.MicrosecondsPart(wait),
+            ValueKinds.PoolMode.Format(pool.Settings.PoolMode),
+            DatabasesShow.GetBalance(config),
+            Cell.Format(pool.Size),
         ];
     }
 
@@ -71,10 +71,10 @@ internal sealed class PoolsShow(string name)
         [
             database,
             user,
-            Cell.Of(clients),
+            Cell.Format(clients),
             .. Enumerable.Repeat("0", 12),
-            Kinds.PoolMode.Format(PoolMode.Statement),
+            ValueKinds.PoolMode.Format(PoolMode.Statement),
             null,
-            Cell.Of(DatabasesShow.ConsolePoolSize),
+            Cell.Format(DatabasesShow.ConsolePoolSize),
         ];
 }

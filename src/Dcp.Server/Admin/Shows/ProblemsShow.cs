@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -16,21 +16,21 @@ internal sealed class ProblemsShow()
         "text = description and suggested fix"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
-        await call.Control.Diagnoses.WatchAsync();
+        await call.Control.Diagnostics.WatchAsync();
         return Rows(call);
     }
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         call.Host.Log.Problems.All.Select(problem =>
             new[]
             {
                 problem.Kind.ToLabel(),
                 problem.Subject,
-                Cell.Of(problem.Since),
-                problem.Until is { } until ? Cell.Of(until) : null,
-                Cell.Of(problem.Count),
+                Cell.Format(problem.Since),
+                problem.Until is { } until ? Cell.Format(until) : null,
+                Cell.Format(problem.Count),
                 problem.Text,
             }
         );

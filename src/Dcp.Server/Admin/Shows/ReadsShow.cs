@@ -21,12 +21,12 @@ internal sealed class ReadsShow()
         "write:q = not a read"
     )
 {
-    private static readonly ReadPlace[] s_places = Enum.GetValues<ReadPlace>();
+    private static readonly RouteReason[] s_reasons = Enum.GetValues<RouteReason>();
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        from database in call.Host.Catalog.Databases
-        from reads in database.Reads?.Pools ?? []
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+        from database in call.Host.Registry.Databases
+        from reads in database.ReadStandbys?.Pools ?? []
         orderby database.Name, reads.Pool.User.Name
         select (string?[])
-            [database.Name, reads.Pool.User.Name, .. s_places.Select(place => Cell.Of(reads.CountOf(place)))];
+            [database.Name, reads.Pool.User.Name, .. s_reasons.Select(reason => Cell.Format(reads.GetCount(reason)))];
 }

@@ -1,5 +1,5 @@
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -25,7 +25,7 @@ internal sealed class RetriesShow()
         "sessions_kept:q = sessions that could not be moved"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from pool in call.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         select Row(pool);
@@ -37,17 +37,17 @@ internal sealed class RetriesShow()
         [
             pool.Database.Name,
             pool.User.Name,
-            Cell.Of(pool.Settings.RetrySerialization),
-            Cell.Of(sum.Retries),
-            Cell.Of(sum.RetriesSucceeded),
-            Cell.Of(sum.RetriesExhausted),
-            Cell.Of(sum.Reruns),
-            Cell.Of(pool.Settings.RetryTransactions),
-            Cell.Of(sum.TransactionReruns),
-            Cell.Of(sum.TransactionsRecovered),
-            Cell.Of(sum.TransactionsGivenUp),
-            Cell.Of(sum.SessionsMoved),
-            Cell.Of(sum.SessionsKept),
+            Cell.Format(pool.Settings.RetrySerialization),
+            Cell.Format(sum.Retries),
+            Cell.Format(sum.RetriesSucceeded),
+            Cell.Format(sum.RetriesExhausted),
+            Cell.Format(sum.RequestRetries),
+            Cell.Format(pool.Settings.RetryTransactions),
+            Cell.Format(sum.TransactionRetries),
+            Cell.Format(sum.TransactionsRecovered),
+            Cell.Format(sum.TransactionRetriesExhausted),
+            Cell.Format(sum.SessionsMigrated),
+            Cell.Format(sum.MigrationsFailed),
         ];
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Shows;
 internal abstract class Show(string name, IReadOnlyList<FieldDescription> columns)
 {
     private protected Show(string name, params string[] columns)
-        : this(name, ColumnList.Of(columns)) => Meanings = [.. columns.Select(ColumnList.MeaningOf)];
+        : this(name, ColumnList.Parse(columns)) => Descriptions = [.. columns.Select(ColumnList.GetDescription)];
 
     /// <summary>The word after SHOW, in capitals.</summary>
     internal string Name => name;
@@ -14,13 +14,13 @@ internal abstract class Show(string name, IReadOnlyList<FieldDescription> column
     internal IReadOnlyList<FieldDescription> Columns => columns;
 
     /// <summary>Of each column, for the manual.</summary>
-    internal IReadOnlyList<string> Meanings { get; } = [];
+    internal IReadOnlyList<string> Descriptions { get; } = [];
 
     /// <summary>
     /// The rows in their order. A cell is a text in the format of its column's type, or null. On the session's reactor.
     /// </summary>
-    internal virtual ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call) => new(Rows(call));
+    internal virtual ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call) => new(Rows(call));
 
     /// <summary>The same for a show that waits for nothing.</summary>
-    private protected virtual IEnumerable<string?[]> Rows(ConsoleCall call) => [];
+    private protected virtual IEnumerable<string?[]> Rows(ConsoleContext call) => [];
 }

@@ -53,10 +53,10 @@ internal static class ShowTable
     /// The shows whose columns differ from PgBouncer's, in PgBouncer's form. The list stays as it is, because new
     /// values get a show of their own.
     /// </summary>
-    private static readonly Show[] s_peers =
+    private static readonly Show[] s_pgBouncerShows =
     [
-        new PeerShow(new PoolsShow("POOLS")),
-        new PeerShow(new ClientsShow("CLIENTS")),
+        new PgBouncerShow(new PoolsShow("POOLS")),
+        new PgBouncerShow(new ClientsShow("CLIENTS")),
     ];
 
     private static readonly Dictionary<string, Show> s_byName = All.ToDictionary(
@@ -64,10 +64,12 @@ internal static class ShowTable
         StringComparer.OrdinalIgnoreCase
     );
 
-    /// <param name="asPeer">Use PgBouncer's columns where they differ.</param>
-    internal static Show? Find(string name, bool asPeer)
+    /// <param name="asPgBouncer">Use PgBouncer's columns where they differ.</param>
+    internal static Show? Find(string name, bool asPgBouncer)
     {
         var show = s_byName.GetValueOrDefault(name);
-        return asPeer && show is not null ? s_peers.FirstOrDefault(peer => peer.Name == show.Name) ?? show : show;
+        return asPgBouncer && show is not null
+            ? s_pgBouncerShows.FirstOrDefault(pgBouncerShow => pgBouncerShow.Name == show.Name) ?? show
+            : show;
     }
 }

@@ -3,7 +3,7 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>The columns of all shows with connections.</summary>
 internal static class SocketColumns
 {
-    internal static readonly string[] Usual =
+    internal static readonly string[] Standard =
     [
         "type = C for client, S for server",
         "user = user name",
@@ -30,7 +30,7 @@ internal static class SocketColumns
 
     internal static readonly string[] WithBuffers =
     [
-        .. Usual,
+        .. Standard,
         "recv_pos:i = bytes received but not yet processed",
         "pkt_pos:i = always 0",
         "pkt_remain:i = always 0",

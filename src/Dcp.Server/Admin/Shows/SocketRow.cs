@@ -11,7 +11,7 @@ namespace Dcp.Server.Admin.Shows;
 /// </summary>
 internal sealed record SocketRow
 {
-    private string _replication = Replication.None.Word;
+    private string _replication = ReplicationMode.None.DisplayName;
     private string _user = "";
     private string _database = "";
     private string? _remote;
@@ -41,7 +41,7 @@ internal sealed record SocketRow
     internal bool InLogin { get; private init; }
 
     /// <summary>The state that keeps a client on its server; empty if there is none.</summary>
-    internal string Pinned { get; private init; } = "";
+    internal string PinReason { get; private init; } = "";
 
     internal bool CloseNeeded { get; private init; }
 
@@ -49,10 +49,10 @@ internal sealed record SocketRow
     internal bool IsBuffering => _received > 0 || _unsent > 0;
 
     /// <summary>The order of rows: by pool name, and within a pool clients before servers.</summary>
-    internal (string Database, string User, bool IsServer, long Id) Place => (_database, _user, IsServer, Id);
+    internal (string Database, string User, bool IsServer, long Id) SortKey => (_database, _user, IsServer, Id);
 
     /// <summary>On the session's reactor.</summary>
-    internal static SocketRow Of(ClientSession session)
+    internal static SocketRow From(ClientSession session)
     {
         var connection = session.Connection;
         var state = session.State switch
@@ -70,21 +70,21 @@ internal sealed record SocketRow
                     ? "idle"
                     : state,
             SocketState = $"cl_{state}",
-            _replication = session.Identity.Replication.Word,
+            _replication = session.Identity.Replication.DisplayName,
             _user = session.UserName,
             _database = session.DatabaseName,
             _wait =
                 session.State == ClientState.Waiting
-                    ? session.Reactor.Elapsed(session.Waiter.Since, session.Reactor.Now)
+                    ? session.Reactor.Elapsed(session.Waiter.WaitingSince, session.Reactor.Now)
                     : TimeSpan.Zero,
             _link = session.Lease.Server?.Id ?? 0,
             _processId = connection.PeerProcessId ?? 0,
             _tls = session.Identity.Tls,
-            _name = session.Parameters["application_name"] ?? Requested(session, "application_name"),
-            _statements = session.Statements?.Mine.Count ?? 0,
-            Pinned = session.FollowedState is { WaitsForLock: true, IsPinned: false }
+            _name = session.Parameters["application_name"] ?? GetStartupParameter(session, "application_name"),
+            _statements = session.Statements?.ClientStatements.Count ?? 0,
+            PinReason = session.StateTracker is { WaitsForLock: true, IsPinned: false }
                 ? "waits for an advisory lock"
-                : StateRefusal.Words(session.FollowedState?.Pins ?? StateEffects.None),
+                : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
         };
         row.Read(
             connection,
@@ -97,13 +97,13 @@ internal sealed record SocketRow
     }
 
     /// <summary>On the server's reactor.</summary>
-    internal static SocketRow Of(ServerConnection server)
+    internal static SocketRow From(ServerConnection server)
     {
         var state = server.State switch
         {
             ServerState.New => "new",
             _ when server.IsListening => "listening",
-            ServerState.Idle when server.Pool.IsUnsure(server) => "used",
+            ServerState.Idle when server.Pool.NeedsCheck(server) => "used",
             ServerState.Idle => "idle",
             ServerState.Tested => "tested",
             ServerState.BeingCanceled => "being_canceled",
@@ -113,13 +113,13 @@ internal sealed record SocketRow
         {
             IsServer = true,
             Id = server.Id,
-            State = state == "active" && server.LinkedTo == 0 ? "idle" : state,
+            State = state == "active" && server.LinkedClientId == 0 ? "idle" : state,
             SocketState = server.State == ServerState.New ? "sv_login" : $"sv_{state}",
-            CloseNeeded = server.CloseNeeded is not null,
-            _replication = Replication.Of(server.Startup).Word,
+            CloseNeeded = server.CloseReason is not null,
+            _replication = ReplicationMode.FromStartup(server.DedicatedStartup).DisplayName,
             _user = server.Pool.User.Name,
             _database = server.Pool.Database.Name,
-            _link = server.LinkedTo,
+            _link = server.LinkedClientId,
             _processId = server.Connection?.PeerProcessId ?? server.ProcessId,
             _tls = server.Tls,
             _name = server.Parameters["application_name"] ?? "",
@@ -130,11 +130,11 @@ internal sealed record SocketRow
     }
 
     /// <summary>
-    /// The cells of <see cref="SocketColumns.WithBuffers"/>, or of <see cref="SocketColumns.Usual"/>.
+    /// The cells of <see cref="SocketColumns.WithBuffers"/>, or of <see cref="SocketColumns.Standard"/>.
     /// </summary>
     internal string?[] Cells(bool withBuffers)
     {
-        string?[] usual =
+        string?[] standard =
         [
             IsServer ? "S" : "C",
             _user,
@@ -148,28 +148,28 @@ internal sealed record SocketRow
             _connectedAt,
             _requestedAt,
             Cell.Seconds(_wait),
-            Cell.MicrosecondsLeft(_wait),
-            Cell.Of(CloseNeeded),
-            Pointer(Id),
-            Pointer(_link),
-            Cell.Of(_processId),
+            Cell.MicrosecondsPart(_wait),
+            Cell.Format(CloseNeeded),
+            FormatPointer(Id),
+            FormatPointer(_link),
+            Cell.Format(_processId),
             _tls,
             _name,
-            Cell.Of(_statements),
+            Cell.Format(_statements),
             Cell.Int4(Id),
         ];
         if (!withBuffers)
-            return usual;
-        var received = Cell.Of(_received);
-        return [.. usual, received, "0", "0", "0", "0", received, Cell.Int4(_unsent)];
+            return standard;
+        var received = Cell.Format(_received);
+        return [.. standard, received, "0", "0", "0", "0", received, Cell.Int4(_unsent)];
     }
 
     /// <summary>PgBouncer shows memory addresses here. dcp shows the id that is also in the log.</summary>
-    private static string Pointer(long id) => id == 0 ? "" : $"0x{id:x}";
+    private static string FormatPointer(long id) => id == 0 ? "" : $"0x{id:x}";
 
-    private static string Requested(ClientSession session, string name)
+    private static string GetStartupParameter(ClientSession session, string name)
     {
-        foreach (var item in session.Identity.Requested)
+        foreach (var item in session.Identity.StartupParameters)
         {
             if (item.Key.Equals(name, StringComparison.OrdinalIgnoreCase))
                 return item.Value;
@@ -182,20 +182,20 @@ internal sealed record SocketRow
     {
         (_remote, _remotePort) = Address(connection?.RemoteEndPoint, unixPort);
         (_local, _localPort) = Address(connection?.LocalEndPoint, unixPort);
-        _connectedAt = Moment(reactor, connectedAt);
-        _requestedAt = requestedAt == 0 ? _connectedAt : Moment(reactor, requestedAt);
+        _connectedAt = FormatTimestamp(reactor, connectedAt);
+        _requestedAt = requestedAt == 0 ? _connectedAt : FormatTimestamp(reactor, requestedAt);
         _received = connection?.Input.Length ?? 0;
-        _unsent = connection?.Unsent ?? 0;
+        _unsent = connection?.UnsentBytes ?? 0;
     }
 
     private static (string? Address, string Port) Address(EndPoint? endPoint, int unixPort) =>
         endPoint switch
         {
             null => (null, "0"),
-            IPEndPoint ip => (ip.Address.ToString(), Cell.Of(ip.Port)),
-            _ => ("unix", Cell.Of(unixPort)),
+            IPEndPoint ip => (ip.Address.ToString(), Cell.Format(ip.Port)),
+            _ => ("unix", Cell.Format(unixPort)),
         };
 
-    private static string Moment(Reactor reactor, long timestamp) =>
-        Cell.Of(reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(timestamp));
+    private static string FormatTimestamp(Reactor reactor, long timestamp) =>
+        Cell.Format(reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(timestamp));
 }

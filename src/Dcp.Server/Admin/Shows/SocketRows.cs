@@ -6,11 +6,11 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>Reads connections, each on its own reactor.</summary>
 internal static class SocketRows
 {
-    internal static async Task<IEnumerable<SocketRow>> ClientsAsync(SessionHost host) =>
-        (await host.CollectAsync(SocketRow.Of)).OrderBy(row => row.Place);
+    internal static async Task<IEnumerable<SocketRow>> ReadClientsAsync(SessionHost host) =>
+        (await host.CollectAsync(SocketRow.From)).OrderBy(row => row.SortKey);
 
     /// <summary>Reads all servers. One that moves between reactors at each attempt may be missing.</summary>
-    internal static async Task<IEnumerable<SocketRow>> ServersAsync(SessionHost host)
+    internal static async Task<IEnumerable<SocketRow>> ReadServersAsync(SessionHost host)
     {
         var unread = host
             .Pools.All.Select(pool => pool.Snapshot())
@@ -27,7 +27,7 @@ internal static class SocketRows
             }
         }
 
-        return rows.OrderBy(row => row.Place);
+        return rows.OrderBy(row => row.SortKey);
     }
 
     private static (List<SocketRow> Read, List<ServerConnection> Others) Read(List<ServerConnection> servers)
@@ -36,10 +36,10 @@ internal static class SocketRows
         List<ServerConnection> others = [];
         foreach (var server in servers)
         {
-            if (!(server.Connection?.IsHere ?? server.Reactor.IsCurrent))
+            if (!(server.Connection?.IsOnCurrentReactor ?? server.Reactor.IsCurrent))
                 others.Add(server);
             else if (server.State != ServerState.Closed)
-                read.Add(SocketRow.Of(server));
+                read.Add(SocketRow.From(server));
         }
 
         return (read, others);

@@ -3,14 +3,14 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>Clients and servers with the data in their buffers: all, or only those with data.</summary>
 internal sealed class SocketsShow(string name, bool onlyActive) : Show(name, SocketColumns.WithBuffers)
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
-        var clients = await SocketRows.ClientsAsync(call.Host);
-        var servers = await SocketRows.ServersAsync(call.Host);
+        var clients = await SocketRows.ReadClientsAsync(call.Host);
+        var servers = await SocketRows.ReadServersAsync(call.Host);
         return from row in clients.Concat(servers)
             where row.IsBuffering || !onlyActive
             // Clients in login belong to no pool, and come last.
-            orderby row.InLogin, row.Place
+            orderby row.InLogin, row.SortKey
             select row.Cells(withBuffers: true);
     }
 }

@@ -1,6 +1,6 @@
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>The statements that have caused most questions and cleanings, and why.</summary>
+/// <summary>The statements that have caused the most state probes and resets, and why.</summary>
 internal sealed class StateCausesShow()
     : Show(
         "STATE_CAUSES",
@@ -12,8 +12,8 @@ internal sealed class StateCausesShow()
         "reason = why it may change the session, such as `calls add_job, which runs LISTEN`"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
-        from line in StateCauseLine.ReadAll(call.Host.Catalog)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
+        from line in StateCauseRow.ReadAll(call.Host.Registry)
         select (string?[])
-            [line.Database, line.User, Cell.Of(line.Questions), Cell.Of(line.Cleanings), line.Statement, line.Reason];
+            [line.Database, line.User, Cell.Format(line.Probes), Cell.Format(line.Resets), line.Statement, line.Reason];
 }

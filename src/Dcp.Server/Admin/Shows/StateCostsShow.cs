@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -15,7 +15,7 @@ internal sealed class StateCostsShow()
         "own_answers:q = requests that dcp answered itself: resets, and SET with a known value"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from pool in call.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         let sum = Counters.Sum(pool.CountersByReactor)
@@ -23,10 +23,10 @@ internal sealed class StateCostsShow()
             [
                 pool.Database.Name,
                 pool.User.Name,
-                Cell.Of(sum.Transactions),
-                Cell.Of(sum.StateQuestions),
-                Cell.Of(sum.Cleanings),
-                Cell.Of(sum.Restores),
-                Cell.Of(sum.OwnAnswers),
+                Cell.Format(sum.Transactions),
+                Cell.Format(sum.StateProbes),
+                Cell.Format(sum.Resets),
+                Cell.Format(sum.Restores),
+                Cell.Format(sum.LocalResponses),
             ];
 }

@@ -4,9 +4,9 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class StateShow()
     : Show("STATE", "key = active, paused, suspended, transport", "value = yes or no; io_uring or sockets")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
-        var paused = call.Host.Pools.AllPaused;
+        var paused = call.Host.Pools.IsAllPaused;
         var suspended = call.Host.IsSuspended;
         return
         [

@@ -20,29 +20,29 @@ internal sealed class StatementsShow()
         "statement = normalized text; `; ...` marks further statements in the same request"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleCall call)
+    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext call)
     {
         if (!call.Host.Settings.TrackStatements)
             call.Notice(
                 "track_statements is off, so no statements are tracked",
                 "SET track_statements = 1 enables tracking until the next reload."
             );
-        return (await StatementList.ReadAsync(call.Host)).Where(line => line.Figures != default).Select(Row);
+        return (await StatementList.ReadAsync(call.Host)).Where(line => line.Stats != default).Select(Row);
     }
 
-    private static string?[] Row(StatementLine line) =>
+    private static string?[] Row(StatementRow line) =>
         [
             line.Database,
             line.User,
-            Cell.Of(line.Figures.Calls),
+            Cell.Format(line.Stats.Calls),
             Milliseconds(line.Total),
             Milliseconds(line.Mean),
-            Milliseconds(line.Longest),
-            Milliseconds(line.Waited),
-            Milliseconds(line.InDatabase),
-            Milliseconds(line.Sending),
-            Cell.Of(line.Figures.Rows),
-            Cell.Of(line.Figures.Errors),
+            Milliseconds(line.Max),
+            Milliseconds(line.WaitTime),
+            Milliseconds(line.DatabaseTime),
+            Milliseconds(line.SendTime),
+            Cell.Format(line.Stats.Rows),
+            Cell.Format(line.Stats.Errors),
             line.Text,
         ];
 

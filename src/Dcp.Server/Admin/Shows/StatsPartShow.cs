@@ -1,18 +1,19 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The totals of each database, or the averages.</summary>
 internal sealed class StatsPartShow(string name, bool isAverage) : Show(name, [.. ColumnNames(isAverage)])
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from database in call.Stats.ByDatabase()
-        let figures = isAverage ? call.Stats.History.Average(database.Key, database.Value) : database.Value
-        select (string?[])[database.Key, .. StatsFigures.Choose(figures, call.Control.HasPeerColumns).Select(Cell.Of)];
+        let stats = isAverage ? call.Stats.History.Average(database.Key, database.Value) : database.Value
+        select (string?[])
+            [database.Key, .. StatsValues.SelectStandard(stats, call.Control.UsesPgBouncerColumns).Select(Cell.Format)];
 
     /// <summary>In PgBouncer, the averages from the parses on have a prefix here, and the others have none.</summary>
     private static IEnumerable<string> ColumnNames(bool isAverage) =>
-        StatsFigures
+        StatsValues
             .Names.Select(name =>
                 name is "received" or "sent" ? $"bytes_{name}:n"
                 : isAverage

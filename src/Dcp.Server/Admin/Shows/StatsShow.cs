@@ -1,24 +1,24 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The totals and averages of each database.</summary>
-internal sealed class StatsShow() : Show("STATS", [.. ColumnNames(StatsFigures.Names)])
+internal sealed class StatsShow() : Show("STATS", [.. ColumnNames(StatsValues.Names)])
 {
-    internal static IEnumerable<string> ColumnNames(IEnumerable<string> figures) =>
+    internal static IEnumerable<string> ColumnNames(IEnumerable<string> stats) =>
         [
             "database",
-            .. figures.Select(name => $"total_{name}:n"),
-            .. figures.Select(name => name == "received" ? "avg_recv:n" : $"avg_{name}:n"),
+            .. stats.Select(name => $"total_{name}:n"),
+            .. stats.Select(name => name == "received" ? "avg_recv:n" : $"avg_{name}:n"),
         ];
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call) =>
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call) =>
         from database in call.Stats.ByDatabase()
         let average = call.Stats.History.Average(database.Key, database.Value)
         select (string?[])
             [
                 database.Key,
-                .. StatsFigures.Choose(database.Value, call.Control.HasPeerColumns).Select(Cell.Of),
-                .. StatsFigures.Choose(average, call.Control.HasPeerColumns).Select(Cell.Of),
+                .. StatsValues.SelectStandard(database.Value, call.Control.UsesPgBouncerColumns).Select(Cell.Format),
+                .. StatsValues.SelectStandard(average, call.Control.UsesPgBouncerColumns).Select(Cell.Format),
             ];
 }

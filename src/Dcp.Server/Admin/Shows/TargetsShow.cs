@@ -36,75 +36,75 @@ internal sealed class TargetsShow()
         "late"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
         var clock = call.Session.Reactor.Clock;
         return TargetSets
             .All(call.Control)
-            .SelectMany(item => item.Set.Members.Select(member => Row(item.Kind, item.Set, member, clock)));
+            .SelectMany(item => item.TrySet.Members.Select(target => Row(item.Kind, item.TrySet, target, clock)));
     }
 
-    private static string?[] Row(string kind, TargetSet set, Member member, TimeProvider clock)
+    private static string?[] Row(string kind, TargetSet set, TargetState target, TimeProvider clock)
     {
-        var report = member.Machine?.Report;
-        var (received, sent) = member.Traffic;
+        var report = target.Health?.Report;
+        var (received, sent) = target.Traffic;
         return
         [
             set.Name,
             kind,
-            member.Name,
-            member.EndPoint?.ToString() ?? $"{member.Entry.Target} (not resolved)",
-            Status(member),
-            member.Wanted.ToLabel(),
-            member.Weight(clock, clock.GetTimestamp()).ToString("0.##", CultureInfo.InvariantCulture),
-            Cell.Of(member.Entry.Backup),
-            Cell.Of(member.Active),
-            Cell.Of(member.Peak),
-            Cell.Of(member.MaxConn),
-            Cell.Of(member.Chosen),
-            Cell.Of(received),
-            Cell.Of(sent),
-            Cell.Of(member.ConnectErrors),
-            member.Role?.Word,
-            member.Locality?.Text,
-            member.Entry.Check.IsOn ? member.Entry.Check.Method.ToString() : null,
+            target.Name,
+            target.EndPoint?.ToString() ?? $"{target.Entry.Target} (not resolved)",
+            Status(target),
+            target.EffectiveAdmin.ToLabel(),
+            target.GetEffectiveWeight(clock, clock.GetTimestamp()).ToString("0.##", CultureInfo.InvariantCulture),
+            Cell.Format(target.Entry.Backup),
+            Cell.Format(target.ActiveCount),
+            Cell.Format(target.Peak),
+            Cell.Format(target.MaxConn),
+            Cell.Format(target.ChosenCount),
+            Cell.Format(received),
+            Cell.Format(sent),
+            Cell.Format(target.ConnectErrors),
+            target.Role?.Label,
+            target.Locality?.Text,
+            target.Entry.Check.IsEnabled ? target.Entry.Check.Method.ToString() : null,
             report?.Last is { } last
-                ? $"{last.Code}{(last.Info.Length > 0 ? $" {last.Info}" : "")} in {(long)last.Took.TotalMilliseconds}ms"
+                ? $"{last.Code}{(last.Info.Length > 0 ? $" {last.Info}" : "")} in {(long)last.Duration.TotalMilliseconds}ms"
                 : null,
             report is null ? null : string.Concat(report.History.Select(result => result.Passed ? '+' : '-')),
-            report is null ? null : Cell.Of(report.Failures),
-            report is null ? null : Cell.Of(report.Downs),
-            Cell.Of((long)member.Uptime.SinceChange.TotalSeconds),
-            TimelineOf(member) is > 0 and var timeline ? Cell.Of((long)timeline) : null,
-            member.Freshness.Verdict.Lag is { } lag ? Cell.Of((long)lag.TotalMilliseconds) : null,
-            member.Freshness.Verdict.Position?.Text,
-            member.Freshness.Verdict.Why,
+            report is null ? null : Cell.Format(report.Failures),
+            report is null ? null : Cell.Format(report.DownCount),
+            Cell.Format((long)target.Uptime.TimeSinceChange.TotalSeconds),
+            GetTimeline(target) is > 0 and var timeline ? Cell.Format((long)timeline) : null,
+            target.Lag.Status.Lag is { } lag ? Cell.Format((long)lag.TotalMilliseconds) : null,
+            target.Lag.Status.Position?.Text,
+            target.Lag.Status.Reason,
         ];
     }
 
-    private static uint? TimelineOf(Member member) =>
-        member.Freshness.Verdict.Position?.Timeline ?? member.Facts?.Timeline;
+    private static uint? GetTimeline(TargetState target) =>
+        target.Lag.Status.Position?.Timeline ?? target.HostInfo?.Timeline;
 
     /// <summary>
     /// The state as on HAProxy's page: UP, UP 1/3, DOWN, DOWN 1/2, DRAIN, MAINT, no check. A primary that was replaced
     /// by another one is DOWN.
     /// </summary>
-    internal static string Status(Member member)
+    internal static string Status(TargetState target)
     {
-        if (member.Wanted == AdminState.Maint)
+        if (target.EffectiveAdmin == AdminState.Maint)
             return "MAINT";
-        if (member.Successor is { } successor)
+        if (target.Successor is { } successor)
             return $"DOWN ({successor.Name} is the primary)";
-        if (member.Agent?.IsUp == false)
+        if (target.Agent?.IsUp == false)
             return "DOWN (agent)";
-        var health = member.Machine?.Report switch
+        var health = target.Health?.Report switch
         {
             null => "no check",
             { State: HealthState.Up } => "UP",
             { State: HealthState.Down } => "DOWN",
-            { IsUp: true } report => $"UP {report.Streak}/{report.Needed}",
-            { } report => $"DOWN {report.Streak}/{report.Needed}",
+            { IsUp: true } report => $"UP {report.Streak}/{report.RequiredStreak}",
+            { } report => $"DOWN {report.Streak}/{report.RequiredStreak}",
         };
-        return member.Wanted == AdminState.Drain ? $"DRAIN ({health})" : health;
+        return target.EffectiveAdmin == AdminState.Drain ? $"DRAIN ({health})" : health;
     }
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -21,18 +21,18 @@ internal sealed class TotalsShow() : Show("TOTALS", "name", "value:n")
         "client_login_count",
     ];
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
         var databases = call.Stats.ByDatabase();
-        var total = StatsFigures.None;
-        foreach (var figures in databases.Values)
-            StatsFigures.Add(total, figures);
+        var total = StatsValues.Empty;
+        foreach (var stats in databases.Values)
+            StatsValues.Add(total, stats);
         var average = call.Stats.History.Average(databases);
-        return [.. Part("total", total, call), .. Part("avg", average, call)];
+        return [.. CreateRows("total", total, call), .. CreateRows("avg", average, call)];
     }
 
-    private static IEnumerable<string?[]> Part(string kind, long[] figures, ConsoleCall call) =>
-        StatsFigures
-            .Choose(figures, call.Control.HasPeerColumns)
-            .Zip(s_names, (figure, name) => new[] { $"{kind}_{name}", Cell.Of(figure) });
+    private static IEnumerable<string?[]> CreateRows(string kind, long[] stats, ConsoleContext call) =>
+        StatsValues
+            .SelectStandard(stats, call.Control.UsesPgBouncerColumns)
+            .Zip(s_names, (stat, name) => new[] { $"{kind}_{name}", Cell.Format(stat) });
 }

@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -17,16 +17,16 @@ internal sealed class UsersShow()
         "current_client_connections:i = current client connections"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleCall call)
+    private protected override IEnumerable<string?[]> Rows(ConsoleContext call)
     {
-        var catalog = call.Host.Catalog;
+        var catalog = call.Host.Registry;
         var accounts = catalog.Accounts.ToDictionary(
             account => account.Name,
-            account => account.Budget.Taken,
+            account => account.ServerLimit.Count,
             StringComparer.Ordinal
         );
         return Names(catalog.Config, accounts.Keys)
-            .Select(name => Row(catalog.Config, name, accounts.GetValueOrDefault(name), catalog.CountClientsOf(name)));
+            .Select(name => Row(catalog.Config, name, accounts.GetValueOrDefault(name), catalog.CountClients(name)));
     }
 
     internal static SortedSet<string> Names(DcpConfig config, IEnumerable<string> accounts) =>
@@ -37,21 +37,21 @@ internal sealed class UsersShow()
 
     private static string?[] Row(DcpConfig config, string name, int servers, int clients)
     {
-        var own = config.FindUser(name)?.Own ?? OwnSettings.None;
-        var settings = own.Over(config.Pooler);
+        var overrides = config.FindUser(name)?.Overrides ?? EntryOverrides.None;
+        var settings = overrides.ApplyTo(config.Pooler);
         return
         [
             name,
-            own.Has("pool_size") ? Size(settings.DefaultPoolSize) : "",
-            own.Has("reserve_pool_size") ? Size(settings.ReservePoolSize) : "",
-            own.Has("pool_mode") ? Kinds.PoolMode.Format(settings.PoolMode) : null,
-            Cell.Of(settings.MaxUserConnections),
-            Cell.Of(servers),
-            Cell.Of(settings.MaxUserClientConnections),
-            Cell.Of(clients),
+            overrides.Has("pool_size") ? Size(settings.DefaultPoolSize) : "",
+            overrides.Has("reserve_pool_size") ? Size(settings.ReservePoolSize) : "",
+            overrides.Has("pool_mode") ? ValueKinds.PoolMode.Format(settings.PoolMode) : null,
+            Cell.Format(settings.MaxUserConnections),
+            Cell.Format(servers),
+            Cell.Format(settings.MaxUserClientConnections),
+            Cell.Format(clients),
         ];
     }
 
     /// <summary>Right-aligned text, as in PgBouncer.</summary>
-    private static string Size(int size) => Kinds.PoolSize.Format(size).PadLeft(9);
+    private static string Size(int size) => ValueKinds.PoolSize.Format(size).PadLeft(9);
 }

@@ -6,7 +6,7 @@ internal static class CorosyncCode
     internal const int Ok = 1;
     internal const int TryAgain = 6;
 
-    internal static string Text(int code) =>
+    internal static string Describe(int code) =>
         code switch
         {
             2 => "corosync is not running, or the connection to it was lost",

@@ -28,12 +28,12 @@ internal sealed unsafe class CorosyncHandles : IDisposable
             CpgLibrary.Model model = new()
             {
                 Kind = CpgLibrary.ModelV1,
-                Deliver = &Delivered,
-                Change = &Changed,
+                Deliver = &OnDeliver,
+                Change = &OnMembershipChange,
             };
             Require(CpgLibrary.Initialize(&handle, CpgLibrary.ModelV1, &model, null));
             _group = handle;
-            QuorumLibrary.Callbacks callbacks = new() { Notify = &Notified };
+            QuorumLibrary.Callbacks callbacks = new() { Notify = &OnQuorumChange };
             uint kind;
             Require(QuorumLibrary.Initialize(&handle, &callbacks, &kind));
             _quorum = handle;
@@ -49,7 +49,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
             uint node;
             Require(CpgLibrary.GetLocal(_group, &node));
             Node = (int)node;
-            var name = NameOf(group);
+            var name = CreateGroupName(group);
             Require(CpgLibrary.Join(_group, &name));
         }
         catch (DllNotFoundException)
@@ -98,8 +98,8 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     {
         fixed (byte* start = message)
         {
-            CpgLibrary.Piece piece = new() { Start = start, Length = (nuint)message.Length };
-            var code = CpgLibrary.Send(_group, CpgLibrary.Agreed, &piece, 1);
+            CpgLibrary.IoVector vector = new() { Start = start, Length = (nuint)message.Length };
+            var code = CpgLibrary.Send(_group, CpgLibrary.Agreed, &vector, 1);
             RequireOrBusy(code);
             return code == CorosyncCode.Ok;
         }
@@ -116,7 +116,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     private static void Require(int code)
     {
         if (code != CorosyncCode.Ok)
-            throw new CorosyncException(CorosyncCode.Text(code));
+            throw new CorosyncException(CorosyncCode.Describe(code));
     }
 
     private static void RequireOrBusy(int code)
@@ -125,7 +125,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
             Require(code);
     }
 
-    private static CpgLibrary.GroupName NameOf(string group)
+    private static CpgLibrary.GroupName CreateGroupName(string group)
     {
         CpgLibrary.GroupName name = default;
         name.Length = (uint)Encoding.UTF8.GetBytes(group, name.Value);
@@ -133,7 +133,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void Delivered(
+    private static void OnDeliver(
         ulong handle,
         CpgLibrary.GroupName* group,
         uint node,
@@ -149,7 +149,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         );
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void Changed(
+    private static void OnMembershipChange(
         ulong handle,
         CpgLibrary.GroupName* group,
         CpgLibrary.Address* members,
@@ -160,13 +160,13 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         nuint joinedCount
     )
     {
-        var present = new GroupMember[(int)memberCount];
-        for (var i = 0; i < present.Length; i++)
-            present[i] = new GroupMember((int)members[i].Node, (int)members[i].Process);
-        t_dispatching?.Events.Add(new GroupEvent.Membership(present));
+        var current = new GroupMember[(int)memberCount];
+        for (var i = 0; i < current.Length; i++)
+            current[i] = new GroupMember((int)members[i].Node, (int)members[i].Process);
+        t_dispatching?.Events.Add(new GroupEvent.MembershipChange(current));
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void Notified(ulong handle, uint quorate, ulong ring, uint count, uint* nodes) =>
+    private static void OnQuorumChange(ulong handle, uint quorate, ulong ring, uint count, uint* nodes) =>
         t_dispatching?.Events.Add(new GroupEvent.Quorum(quorate != 0));
 }

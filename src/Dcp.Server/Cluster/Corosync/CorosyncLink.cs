@@ -12,15 +12,15 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
 {
     internal static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_busy = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_busyRetryInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly ConcurrentQueue<Action> _posted = new();
     private readonly Queue<byte[]> _outbox = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Stays open until the process ends, because other threads may post at any time.
-    private readonly int _wake = Descriptors.NewEvent();
+    private readonly int _wakeEvent = EventDescriptors.CreateEvent();
     private volatile bool _stopping;
     private CorosyncHandles? _handles;
     private long _tickAt;
@@ -33,7 +33,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
     public void Post(Action action)
     {
         _posted.Enqueue(action);
-        Descriptors.Raise(_wake);
+        EventDescriptors.Signal(_wakeEvent);
     }
 
     /// <summary>
@@ -67,8 +67,8 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
     {
         _tickAt = _retryAt = clock.GetTimestamp();
         while (!_stopping)
-            Guard(Turn);
-        Guard(SendLast);
+            RunGuarded(RunOnce);
+        RunGuarded(FlushOutbox);
         _handles?.Dispose();
         _handles = null;
         _ended.SetResult();
@@ -78,7 +78,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
     /// Runs a step. An error in dcp must not end the process, whose clients do not need the other nodes. What this node
     /// knows of them may be wrong afterwards, so it joins them again.
     /// </summary>
-    private void Guard(Action step)
+    private void RunGuarded(Action step)
     {
         try
         {
@@ -86,35 +86,35 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
         }
         catch (Exception exception)
         {
-            handler.Failed(exception);
+            handler.OnError(exception);
             Leave();
             _tickAt = _retryAt;
             // Other requests may be waiting already.
-            Descriptors.Raise(_wake);
+            EventDescriptors.Signal(_wakeEvent);
         }
     }
 
-    private void Turn()
+    private void RunOnce()
     {
-        if (_handles is null && Passed(_retryAt))
+        if (_handles is null && HasPassed(_retryAt))
             Connect();
         Wait();
         while (_posted.TryDequeue(out var action))
             action();
-        Exchange();
-        if (!Passed(_tickAt))
+        DispatchAndSend();
+        if (!HasPassed(_tickAt))
             return;
-        _tickAt = Later(TickInterval);
-        handler.Tick();
-        Exchange();
+        _tickAt = TimestampAfter(TickInterval);
+        handler.OnTick();
+        DispatchAndSend();
     }
 
     /// <summary>Tries a few times to send each of the last messages.</summary>
-    private void SendLast()
+    private void FlushOutbox()
     {
         for (var attempt = 0; attempt < 20 && _outbox.Count > 0; attempt++)
         {
-            Exchange();
+            DispatchAndSend();
             if (_outbox.Count > 0)
                 Wait();
         }
@@ -126,7 +126,7 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
         _handles?.Dispose();
         _handles = null;
         _outbox.Clear();
-        _retryAt = Later(s_retry);
+        _retryAt = TimestampAfter(s_retryInterval);
     }
 
     private void Connect()
@@ -137,24 +137,24 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
         }
         catch (CorosyncException exception)
         {
-            _retryAt = Later(s_retry);
-            handler.Lost(exception.Message);
+            _retryAt = TimestampAfter(s_retryInterval);
+            handler.OnDisconnected(exception.Message);
             return;
         }
 
-        handler.Connected(_handles.Node);
+        handler.OnConnected(_handles.Node);
     }
 
     /// <summary>Handles the events that have arrived, and sends the waiting messages.</summary>
-    private void Exchange()
+    private void DispatchAndSend()
     {
         if (_handles is not { } handles)
             return;
         try
         {
             handles.Dispatch();
-            foreach (var happened in handles.Events)
-                handler.Receive(happened);
+            foreach (var groupEvent in handles.Events)
+                handler.Receive(groupEvent);
             handles.Events.Clear();
             while (_outbox.TryPeek(out var message) && handles.TrySend(message))
                 _outbox.Dequeue();
@@ -162,26 +162,27 @@ internal sealed class CorosyncLink(string group, IGroupHandler handler, TimeProv
         catch (CorosyncException exception)
         {
             Leave();
-            handler.Lost(exception.Message);
+            handler.OnDisconnected(exception.Message);
         }
     }
 
     private unsafe void Wait()
     {
-        var limit = _outbox.Count > 0 ? s_busy : Until(_tickAt);
-        var awaited = stackalloc Descriptors.Awaited[3];
-        awaited[0] = new() { Descriptor = _wake, Events = Descriptors.Readable };
-        awaited[1] = new() { Descriptor = _handles?.GroupDescriptor ?? -1, Events = Descriptors.Readable };
-        awaited[2] = new() { Descriptor = _handles?.QuorumDescriptor ?? -1, Events = Descriptors.Readable };
-        _ = Descriptors.Wait(awaited, 3, Math.Max(0, (int)Math.Ceiling(limit.TotalMilliseconds)));
-        if (awaited[0].Seen != 0)
-            Descriptors.Lower(_wake);
+        var limit = _outbox.Count > 0 ? s_busyRetryInterval : TimeUntil(_tickAt);
+        var pollEntries = stackalloc EventDescriptors.EventPollFd[3];
+        pollEntries[0] = new() { Descriptor = _wakeEvent, Events = EventDescriptors.Readable };
+        pollEntries[1] = new() { Descriptor = _handles?.GroupDescriptor ?? -1, Events = EventDescriptors.Readable };
+        pollEntries[2] = new() { Descriptor = _handles?.QuorumDescriptor ?? -1, Events = EventDescriptors.Readable };
+        _ = EventDescriptors.Wait(pollEntries, 3, Math.Max(0, (int)Math.Ceiling(limit.TotalMilliseconds)));
+        if (pollEntries[0].ReturnedEvents != 0)
+            EventDescriptors.Reset(_wakeEvent);
     }
 
-    private bool Passed(long moment) => clock.GetTimestamp() >= moment;
+    private bool HasPassed(long timestamp) => clock.GetTimestamp() >= timestamp;
 
-    private long Later(TimeSpan time) => clock.GetTimestamp() + (long)(time.TotalSeconds * clock.TimestampFrequency);
+    private long TimestampAfter(TimeSpan time) =>
+        clock.GetTimestamp() + (long)(time.TotalSeconds * clock.TimestampFrequency);
 
-    private TimeSpan Until(long moment) =>
-        TimeSpan.FromSeconds((moment - clock.GetTimestamp()) / (double)clock.TimestampFrequency);
+    private TimeSpan TimeUntil(long timestamp) =>
+        TimeSpan.FromSeconds((timestamp - clock.GetTimestamp()) / (double)clock.TimestampFrequency);
 }

@@ -55,7 +55,7 @@ internal static unsafe partial class CpgLibrary
     }
 
     [StructLayout(LayoutKind.Sequential)]
-    internal struct Piece
+    internal struct IoVector
     {
         internal byte* Start;
         internal nuint Length;
@@ -80,5 +80,5 @@ internal static unsafe partial class CpgLibrary
     internal static partial int GetLocal(ulong handle, uint* node);
 
     [LibraryImport(Library, EntryPoint = "cpg_mcast_joined")]
-    internal static partial int Send(ulong handle, int guarantee, Piece* pieces, uint count);
+    internal static partial int Send(ulong handle, int guarantee, IoVector* vectors, uint count);
 }

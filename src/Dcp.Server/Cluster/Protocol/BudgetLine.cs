@@ -3,4 +3,4 @@ namespace Dcp.Server.Cluster.Protocol;
 /// <summary>A member's view of one budget.</summary>
 /// <param name="Held">The upper limit of each node's connections above its guaranteed part; the first node has index
 /// 0.</param>
-internal sealed record BudgetLine(string Budget, BudgetTerms Terms, int Demand, int[] Held);
+internal sealed record BudgetLine(string Budget, BudgetLimits Limits, int Demand, int[] Held);

@@ -9,26 +9,26 @@ internal static class GroupCodec
     internal const int Version = 1;
 
     /// <summary>Limit of a name, in bytes. That of a pool has two, each of up to 255 characters.</summary>
-    internal const int LongestName = 2048;
-    internal const int LongestCommand = 4096;
-    internal const int LongestAnswer = 1024;
-    internal const int MostNodes = 64;
+    internal const int MaxNameLength = 2048;
+    internal const int MaxCommandLength = 4096;
+    internal const int MaxResultLength = 1024;
+    internal const int MaxNodes = 64;
 
     /// <summary>
     /// Limit of lines in one part of a <see cref="BudgetSync"/>, which is far below Corosync's limit of 1 MB.
     /// </summary>
-    internal const int MostLines = 100;
+    internal const int MaxLines = 100;
 
-    private const int LongestSecret = 256;
-    private const int Mark = 0xDC;
+    private const int MaxSecretLength = 256;
+    private const int Magic = 0xDC;
 
     private enum Kind
     {
         Hello = 1,
-        CancelAsked = 2,
-        CancelAnswered = 3,
-        CommandGiven = 4,
-        CommandDone = 5,
+        NodeCancelRequest = 2,
+        NodeCancelResponse = 3,
+        NodeCommandRequest = 4,
+        NodeCommandResponse = 5,
         Goodbye = 6,
         NodeOff = 7,
         BudgetSync = 16,
@@ -40,10 +40,10 @@ internal static class GroupCodec
 
     internal static byte[] Encode(GroupMessage message)
     {
-        MessageWriter output = new();
-        output.Byte(Mark);
-        output.Byte(Version);
-        output.Byte((int)KindOf(message));
+        GroupMessageWriter output = new();
+        output.WriteByte(Magic);
+        output.WriteByte(Version);
+        output.WriteByte((int)GetKind(message));
         Write(output, message);
         return output.ToArray();
     }
@@ -52,36 +52,36 @@ internal static class GroupCodec
     internal static GroupMessage? Decode(ReadOnlySpan<byte> bytes, out string problem)
     {
         problem = "";
-        MessageReader input = new(bytes);
-        if (input.Byte() != Mark)
+        GroupMessageReader input = new(bytes);
+        if (input.ReadByte() != Magic)
         {
             problem = "a message that is not in dcp's protocol";
             return null;
         }
 
-        var version = input.Byte();
+        var version = input.ReadByte();
         if (version != Version)
         {
             problem = $"a message in protocol version {version}, but this dcp uses version {Version}";
             return null;
         }
 
-        var kind = input.Byte();
+        var kind = input.ReadByte();
         var message = Read((Kind)kind, ref input);
-        if (message is not null && input.IsWhole)
+        if (message is not null && input.IsComplete)
             return message;
         problem = $"a malformed message of type {kind}";
         return null;
     }
 
-    private static Kind KindOf(GroupMessage message) =>
+    private static Kind GetKind(GroupMessage message) =>
         message switch
         {
             Hello => Kind.Hello,
-            CancelAsked => Kind.CancelAsked,
-            CancelAnswered => Kind.CancelAnswered,
-            CommandGiven => Kind.CommandGiven,
-            CommandDone => Kind.CommandDone,
+            NodeCancelRequest => Kind.NodeCancelRequest,
+            NodeCancelResponse => Kind.NodeCancelResponse,
+            NodeCommandRequest => Kind.NodeCommandRequest,
+            NodeCommandResponse => Kind.NodeCommandResponse,
             Goodbye => Kind.Goodbye,
             NodeOff => Kind.NodeOff,
             BudgetSync => Kind.BudgetSync,
@@ -92,124 +92,156 @@ internal static class GroupCodec
             _ => throw new ArgumentOutOfRangeException(nameof(message)),
         };
 
-    private static void Write(MessageWriter output, GroupMessage message)
+    private static void Write(GroupMessageWriter output, GroupMessage message)
     {
         switch (message)
         {
             case Hello hello:
-                output.Text(hello.Version);
-                output.Long(hello.Layout);
+                output.WriteString(hello.Version);
+                output.WriteInt64(hello.LayoutHash);
                 break;
-            case CancelAsked asked:
-                output.Long(asked.Id);
-                output.Int(asked.ProcessId);
-                output.Bytes(asked.Secret);
+            case NodeCancelRequest cancelRequest:
+                output.WriteInt64(cancelRequest.Id);
+                output.WriteInt32(cancelRequest.ProcessId);
+                output.WriteBytes(cancelRequest.Secret);
                 break;
-            case CancelAnswered answered:
-                output.Long(answered.Id);
-                output.Byte((int)answered.Answer);
+            case NodeCancelResponse cancelResponse:
+                output.WriteInt64(cancelResponse.Id);
+                output.WriteByte((int)cancelResponse.Result);
                 break;
-            case CommandGiven given:
-                output.Long(given.Id);
-                output.Text(given.Text);
+            case NodeCommandRequest commandRequest:
+                output.WriteInt64(commandRequest.Id);
+                output.WriteString(commandRequest.Text);
                 break;
-            case CommandDone done:
-                output.Long(done.Id);
-                output.Flag(done.Ok);
-                output.Text(done.Text);
+            case NodeCommandResponse commandResponse:
+                output.WriteInt64(commandResponse.Id);
+                output.WriteBool(commandResponse.Ok);
+                output.WriteString(commandResponse.Text);
                 break;
             case NodeOff off:
-                output.Long(off.View);
-                output.Int(off.Node);
+                output.WriteInt64(off.View);
+                output.WriteInt32(off.Node);
                 break;
             case BudgetSync sync:
                 Write(output, sync);
                 break;
             case BudgetDemand demand:
-                output.Text(demand.Budget);
-                output.Terms(demand.Terms);
-                output.Int(demand.Demand);
+                output.WriteString(demand.Budget);
+                output.WriteLimits(demand.Limits);
+                output.WriteInt32(demand.Demand);
                 break;
             case BudgetRelease release:
-                output.Int(release.Sync);
-                output.Text(release.Budget);
-                output.Int(release.Count);
+                output.WriteInt32(release.Sync);
+                output.WriteString(release.Budget);
+                output.WriteInt32(release.Count);
                 break;
             case BudgetRequest request:
-                output.Int(request.Sync);
-                output.Int(request.Number);
-                output.Text(request.Budget);
-                output.Int(request.Count);
+                output.WriteInt32(request.Sync);
+                output.WriteInt32(request.Number);
+                output.WriteString(request.Budget);
+                output.WriteInt32(request.Count);
                 break;
             case BudgetReserved reserved:
-                output.Int(reserved.Node);
-                output.Int(reserved.Sync);
-                output.Int(reserved.Number);
-                output.Int(reserved.Count);
+                output.WriteInt32(reserved.Node);
+                output.WriteInt32(reserved.Sync);
+                output.WriteInt32(reserved.Number);
+                output.WriteInt32(reserved.Count);
                 break;
         }
     }
 
-    private static void Write(MessageWriter output, BudgetSync sync)
+    private static void Write(GroupMessageWriter output, BudgetSync sync)
     {
-        output.Int(sync.Sync);
-        output.Long(sync.View);
-        output.Int(sync.Part);
-        output.Flag(sync.IsLast);
-        output.Flag(sync.Fresh);
-        output.Int(sync.Nodes.Count);
+        output.WriteInt32(sync.Sync);
+        output.WriteInt64(sync.View);
+        output.WriteInt32(sync.Part);
+        output.WriteBool(sync.IsLast);
+        output.WriteBool(sync.Fresh);
+        output.WriteInt32(sync.Nodes.Count);
         foreach (var node in sync.Nodes)
-            output.Byte((node.IsUnknown ? 1 : 0) | (node.IsOff ? 2 : 0));
-        output.Int(sync.Lines.Count);
+            output.WriteByte((node.IsUnknown ? 1 : 0) | (node.IsOff ? 2 : 0));
+        output.WriteInt32(sync.Lines.Count);
         foreach (var line in sync.Lines)
         {
-            output.Text(line.Budget);
-            output.Terms(line.Terms);
-            output.Int(line.Demand);
+            output.WriteString(line.Budget);
+            output.WriteLimits(line.Limits);
+            output.WriteInt32(line.Demand);
             foreach (var held in line.Held)
-                output.Int(held);
+                output.WriteInt32(held);
         }
     }
 
-    private static GroupMessage? Read(Kind kind, ref MessageReader input) =>
+    private static GroupMessage? Read(Kind kind, ref GroupMessageReader input) =>
         kind switch
         {
-            Kind.Hello => new Hello(input.Text(LongestName), input.Long()),
-            Kind.CancelAsked => new CancelAsked(input.Long(), input.Int(), input.Bytes(LongestSecret)),
-            Kind.CancelAnswered => new CancelAnswered(
-                input.Long(),
-                (CancelAnswer)Math.Min(input.Byte(), (int)CancelAnswer.Failed)
+            Kind.Hello => new Hello(input.ReadString(MaxNameLength), input.ReadInt64()),
+            Kind.NodeCancelRequest => new NodeCancelRequest(
+                input.ReadInt64(),
+                input.ReadInt32(),
+                input.ReadBytes(MaxSecretLength)
             ),
-            Kind.CommandGiven => new CommandGiven(input.Long(), input.Text(LongestCommand)),
-            Kind.CommandDone => new CommandDone(input.Long(), input.Flag(), input.Text(LongestAnswer)),
+            Kind.NodeCancelResponse => new NodeCancelResponse(
+                input.ReadInt64(),
+                (NodeCancelResult)Math.Min(input.ReadByte(), (int)NodeCancelResult.Failed)
+            ),
+            Kind.NodeCommandRequest => new NodeCommandRequest(input.ReadInt64(), input.ReadString(MaxCommandLength)),
+            Kind.NodeCommandResponse => new NodeCommandResponse(
+                input.ReadInt64(),
+                input.ReadBool(),
+                input.ReadString(MaxResultLength)
+            ),
             Kind.Goodbye => new Goodbye(),
-            Kind.NodeOff => new NodeOff(input.Long(), input.Count(MostNodes)),
+            Kind.NodeOff => new NodeOff(input.ReadInt64(), input.ReadCount(MaxNodes)),
             Kind.BudgetSync => ReadSync(ref input),
-            Kind.BudgetDemand => new BudgetDemand(input.Text(LongestName), input.Terms(), input.Count()),
-            Kind.BudgetRelease => new BudgetRelease(input.Int(), input.Text(LongestName), input.Count()),
-            Kind.BudgetRequest => new BudgetRequest(input.Int(), input.Int(), input.Text(LongestName), input.Count()),
-            Kind.BudgetReserved => new BudgetReserved(input.Count(MostNodes), input.Int(), input.Int(), input.Count()),
+            Kind.BudgetDemand => new BudgetDemand(
+                input.ReadString(MaxNameLength),
+                input.ReadLimits(),
+                input.ReadCount()
+            ),
+            Kind.BudgetRelease => new BudgetRelease(
+                input.ReadInt32(),
+                input.ReadString(MaxNameLength),
+                input.ReadCount()
+            ),
+            Kind.BudgetRequest => new BudgetRequest(
+                input.ReadInt32(),
+                input.ReadInt32(),
+                input.ReadString(MaxNameLength),
+                input.ReadCount()
+            ),
+            Kind.BudgetReserved => new BudgetReserved(
+                input.ReadCount(MaxNodes),
+                input.ReadInt32(),
+                input.ReadInt32(),
+                input.ReadCount()
+            ),
             _ => null,
         };
 
-    private static BudgetSync ReadSync(ref MessageReader input)
+    private static BudgetSync ReadSync(ref GroupMessageReader input)
     {
-        var (sync, view, part, isLast, fresh) = (input.Int(), input.Long(), input.Count(), input.Flag(), input.Flag());
-        var nodes = new NodeKnowledge[input.Count(MostNodes)];
+        var (sync, view, part, isLast, fresh) = (
+            input.ReadInt32(),
+            input.ReadInt64(),
+            input.ReadCount(),
+            input.ReadBool(),
+            input.ReadBool()
+        );
+        var nodes = new NodeKnowledge[input.ReadCount(MaxNodes)];
         for (var i = 0; i < nodes.Length; i++)
         {
-            var bits = input.Byte();
+            var bits = input.ReadByte();
             nodes[i] = new NodeKnowledge((bits & 1) != 0, (bits & 2) != 0);
         }
 
-        var lines = new BudgetLine[input.Count(MostLines)];
+        var lines = new BudgetLine[input.ReadCount(MaxLines)];
         for (var i = 0; i < lines.Length; i++)
         {
-            var (name, terms, demand) = (input.Text(LongestName), input.Terms(), input.Count());
+            var (name, limits, demand) = (input.ReadString(MaxNameLength), input.ReadLimits(), input.ReadCount());
             var held = new int[nodes.Length];
             for (var node = 0; node < held.Length; node++)
-                held[node] = input.Count();
-            lines[i] = new BudgetLine(name, terms, demand, held);
+                held[node] = input.ReadCount();
+            lines[i] = new BudgetLine(name, limits, demand, held);
         }
 
         return new BudgetSync(sync, view, part, isLast, fresh, nodes, lines);

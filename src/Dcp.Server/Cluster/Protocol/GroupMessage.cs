@@ -6,19 +6,19 @@ namespace Dcp.Server.Cluster.Protocol;
 internal abstract record GroupMessage;
 
 /// <summary>Sent by each member after every change of the membership.</summary>
-/// <param name="Layout">The number for the list of nodes in its file. Members with different lists share
+/// <param name="LayoutHash">The number for the list of nodes in its file. Members with different lists share
 /// nothing.</param>
-internal sealed record Hello(string Version, long Layout) : GroupMessage;
+internal sealed record Hello(string Version, long LayoutHash) : GroupMessage;
 
 /// <summary>A cancel request for a client that the sender does not have.</summary>
-internal sealed record CancelAsked(long Id, int ProcessId, byte[] Secret) : GroupMessage;
+internal sealed record NodeCancelRequest(long Id, int ProcessId, byte[] Secret) : GroupMessage;
 
-internal sealed record CancelAnswered(long Id, CancelAnswer Answer) : GroupMessage;
+internal sealed record NodeCancelResponse(long Id, NodeCancelResult Result) : GroupMessage;
 
 /// <summary>A console command for all nodes.</summary>
-internal sealed record CommandGiven(long Id, string Text) : GroupMessage;
+internal sealed record NodeCommandRequest(long Id, string Text) : GroupMessage;
 
-internal sealed record CommandDone(long Id, bool Ok, string Text) : GroupMessage;
+internal sealed record NodeCommandResponse(long Id, bool Ok, string Text) : GroupMessage;
 
 /// <summary>
 /// A member's budgets, and its knowledge of other nodes, in one or more parts. A membership shares nothing until each
@@ -40,7 +40,7 @@ internal sealed record BudgetSync(
 ) : GroupMessage;
 
 /// <summary>The number of connections that a member could use.</summary>
-internal sealed record BudgetDemand(string Budget, BudgetTerms Terms, int Demand) : GroupMessage;
+internal sealed record BudgetDemand(string Budget, BudgetLimits Limits, int Demand) : GroupMessage;
 
 /// <summary>The sender gives up this number of connections.</summary>
 internal sealed record BudgetRelease(int Sync, string Budget, int Count) : GroupMessage;

@@ -11,24 +11,24 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
 {
     internal static HbaAddress All { get; } = new(null, []);
 
-    private static HbaAddress SameHost { get; } = new(null, []) { Own = false };
+    private static HbaAddress SameHost { get; } = new(null, []) { IncludesLocalNetworks = false };
 
-    private static HbaAddress SameNetwork { get; } = new(null, []) { Own = true };
+    private static HbaAddress SameNetwork { get; } = new(null, []) { IncludesLocalNetworks = true };
 
     /// <summary>True for the networks of this host, false for its addresses only, and null for other rules.</summary>
-    private bool? Own { get; init; }
+    private bool? IncludesLocalNetworks { get; init; }
 
     /// <summary>The address has bits outside its mask. They are ignored, and probably a mistake.</summary>
     internal bool HasStrayBits { get; private init; }
 
     /// <summary>
     /// Reads <c>all</c>, <c>samehost</c>, <c>samenet</c>, <c>ADDRESS/BITS</c>, or an address and a mask. Null for
-    /// anything else; <paramref name="wrong"/> then has the reason.
+    /// anything else; <paramref name="error"/> then has the reason.
     /// </summary>
-    internal static HbaAddress? Read(HbaTokens tokens, out string wrong)
+    internal static HbaAddress? Read(HbaTokens tokens, out string error)
     {
-        wrong = "missing address";
-        if (!tokens.TryWord(out var word, out var quoted))
+        error = "missing address";
+        if (!tokens.TryReadWord(out var word, out var quoted))
             return null;
         if (!quoted && word == "all")
             return All;
@@ -36,36 +36,36 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
             return SameHost;
         if (!quoted && word == "samenet")
             return SameNetwork;
-        wrong = $"\"{word}\" is not an IP address or CIDR range; host names are not supported";
+        error = $"\"{word}\" is not an IP address or CIDR range; host names are not supported";
         var slash = word.IndexOf('/', StringComparison.Ordinal);
         if (!IPAddress.TryParse(slash < 0 ? word : word[..slash], out var address))
             return null;
         var bytes = address.GetAddressBytes();
         if (slash >= 0)
         {
-            var given = word[(slash + 1)..];
+            var suffix = word[(slash + 1)..];
             if (
-                !int.TryParse(given, NumberStyles.None, CultureInfo.InvariantCulture, out var bits)
+                !int.TryParse(suffix, NumberStyles.None, CultureInfo.InvariantCulture, out var bits)
                 || bits > bytes.Length * 8
             )
                 return null;
-            return Network(address, bits);
+            return FromPrefix(address, bits);
         }
 
-        wrong = $"{word} requires a CIDR prefix length or a netmask";
+        error = $"{word} requires a CIDR prefix length or a netmask";
         if (
-            !tokens.TryWord(out var mask, out _)
+            !tokens.TryReadWord(out var mask, out _)
             || !IPAddress.TryParse(mask, out var parsed)
             || parsed.AddressFamily != address.AddressFamily
         )
             return null;
-        return Of(bytes, parsed.GetAddressBytes());
+        return FromMask(bytes, parsed.GetAddressBytes());
     }
 
-    internal bool Has(IPAddress address)
+    internal bool Contains(IPAddress address)
     {
-        if (Own is { } wholeNetworks)
-            return OwnNetworks.OfThisHost.Has(address, wholeNetworks);
+        if (IncludesLocalNetworks is { } wholeNetworks)
+            return LocalNetworks.Shared.Contains(address, wholeNetworks);
         if (network is null)
             return true;
         if (address.IsIPv4MappedToIPv6)
@@ -82,15 +82,15 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
         return true;
     }
 
-    internal static HbaAddress Network(IPAddress address, int bits)
+    internal static HbaAddress FromPrefix(IPAddress address, int bits)
     {
         var mask = new byte[address.GetAddressBytes().Length];
         for (var i = 0; i < mask.Length; i++)
             mask[i] = (byte)(0xFF00 >> Math.Clamp(bits - (8 * i), 0, 8));
-        return Of(address.GetAddressBytes(), mask);
+        return FromMask(address.GetAddressBytes(), mask);
     }
 
-    private static HbaAddress Of(byte[] address, byte[] mask)
+    private static HbaAddress FromMask(byte[] address, byte[] mask)
     {
         byte[] network = [.. address.Select((part, i) => (byte)(part & mask[i]))];
         return new HbaAddress(network, mask) { HasStrayBits = !network.AsSpan().SequenceEqual(address) };

@@ -33,33 +33,33 @@ internal static class HbaFiles
         string? Text(string setting, string path)
         {
             files.Add(path);
-            HashSet<int> broken = [];
-            var read = TextFile.Read(path, TextFile.LongestConfig, out _, out var wrong, broken);
+            HashSet<int> invalidLines = [];
+            var read = TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error, invalidLines);
             if (read is null)
-                problems.Add(severity, positionOf(setting), $"{setting} {path}: {wrong}");
-            if (broken.Count == 0)
+                problems.Add(severity, positionOf(setting), $"{setting} {path}: {error}");
+            if (invalidLines.Count == 0)
                 return read;
-            foreach (var line in broken)
+            foreach (var line in invalidLines)
                 problems.Fault(new Position(path, line), TextFile.NotUtf8);
-            return string.Join('\n', read!.Split('\n').Select((line, i) => broken.Contains(i + 1) ? "" : line));
+            return string.Join('\n', read!.Split('\n').Select((line, i) => invalidLines.Contains(i + 1) ? "" : line));
         }
 
         string? ReadNames(string name)
         {
-            files.Add(PathOf(name));
-            return TextFile.Read(PathOf(name), TextFile.LongestConfig, out _, out _);
+            files.Add(GetPath(name));
+            return TextFile.Read(GetPath(name), TextFile.MaxConfigSize, out _, out _);
         }
 
         // The files that PostgreSQL would read, in its order.
         IReadOnlyList<string>? List(string name)
         {
-            files.Add(PathOf(name));
+            files.Add(GetPath(name));
             try
             {
                 return
                 [
                     .. Directory
-                        .GetFiles(PathOf(name), "*.conf")
+                        .GetFiles(GetPath(name), "*.conf")
                         .Where(path => Path.GetFileName(path)[0] != '.')
                         .Order(StringComparer.Ordinal)
                         .Select(path => Path.Combine(name, Path.GetFileName(path))),
@@ -71,6 +71,6 @@ internal static class HbaFiles
             }
         }
 
-        string PathOf(string name) => Path.Combine(Path.GetDirectoryName(file) ?? "", name);
+        string GetPath(string name) => Path.Combine(Path.GetDirectoryName(file) ?? "", name);
     }
 }

@@ -3,33 +3,33 @@ namespace Dcp.Server.Config.Hba;
 /// <summary>Reads one line of auth_hba_file: <c>TYPE DATABASES USERS [ADDRESS] METHOD [OPTIONS]</c>.</summary>
 internal static class HbaLine
 {
-    /// <summary>Null if the line is not a valid rule; <paramref name="wrong"/> then has the reason.</summary>
+    /// <summary>Null if the line is not a valid rule; <paramref name="error"/> then has the reason.</summary>
     internal static HbaRule? Read(
         HbaTokens tokens,
         int line,
         IdentMaps maps,
         Func<string, string?> readFile,
-        out string wrong
+        out string error
     )
     {
-        tokens.TryWord(out var type, out _);
-        if (ConnectionOf(type) is not { } connection)
+        tokens.TryReadWord(out var type, out _);
+        if (ParseConnection(type) is not { } connection)
         {
-            wrong = $"invalid connection type \"{type}\"; expected local, host, hostssl or hostnossl";
+            error = $"invalid connection type \"{type}\"; expected local, host, hostssl or hostnossl";
             return null;
         }
 
-        if (HbaNames.Read(tokens, ofDatabases: true, readFile, out wrong) is not { } databases)
+        if (HbaNames.Read(tokens, isDatabaseList: true, readFile, out error) is not { } databases)
             return null;
-        if (HbaNames.Read(tokens, ofDatabases: false, readFile, out wrong) is not { } users)
+        if (HbaNames.Read(tokens, isDatabaseList: false, readFile, out error) is not { } users)
             return null;
-        var addresses = connection == HbaConnection.Local ? HbaAddress.All : HbaAddress.Read(tokens, out wrong);
+        var addresses = connection == HbaConnection.Local ? HbaAddress.All : HbaAddress.Read(tokens, out error);
         if (addresses is null)
             return null;
-        tokens.TryWord(out var word, out _);
-        if (MethodOf(word) is not { } method)
+        tokens.TryReadWord(out var word, out _);
+        if (ParseMethod(word) is not { } method)
         {
-            wrong = word switch
+            error = word switch
             {
                 "" => "missing authentication method",
                 "oauth" or "ident" or "radius" or "sspi" or "bsd" =>
@@ -39,17 +39,17 @@ internal static class HbaLine
             return null;
         }
 
-        wrong = WhyNot(method, connection);
-        if (wrong.Length > 0)
+        error = ValidateMethod(method, connection);
+        if (error.Length > 0)
             return null;
         if (method == HbaMethod.Ldap)
             return new HbaRule(line, connection, databases, users, addresses, method, null, tokens.Rest);
-        return TryOptions(tokens, method, maps, out var map, out var realm, out wrong)
+        return TryReadOptions(tokens, method, maps, out var map, out var realm, out error)
             ? new HbaRule(line, connection, databases, users, addresses, method, map, "") { Realm = realm }
             : null;
     }
 
-    private static HbaConnection? ConnectionOf(string type) =>
+    private static HbaConnection? ParseConnection(string type) =>
         type switch
         {
             "local" => HbaConnection.Local,
@@ -59,7 +59,7 @@ internal static class HbaLine
             _ => null,
         };
 
-    private static HbaMethod? MethodOf(string word) =>
+    private static HbaMethod? ParseMethod(string word) =>
         word switch
         {
             "trust" => HbaMethod.Trust,
@@ -75,7 +75,7 @@ internal static class HbaLine
             _ => null,
         };
 
-    private static string WhyNot(HbaMethod method, HbaConnection connection) =>
+    private static string ValidateMethod(HbaMethod method, HbaConnection connection) =>
         method switch
         {
             HbaMethod.Peer when connection != HbaConnection.Local =>
@@ -91,19 +91,19 @@ internal static class HbaLine
     /// The options of all methods but ldap: <c>map=NAME</c> for those that compare names, and of gss
     /// <c>include_realm</c> and <c>krb_realm</c>.
     /// </summary>
-    private static bool TryOptions(
+    private static bool TryReadOptions(
         HbaTokens tokens,
         HbaMethod method,
         IdentMaps maps,
         out IdentMap? map,
         out HbaRealm realm,
-        out string wrong
+        out string error
     )
     {
         map = null;
         realm = HbaRealm.Any;
-        wrong = "";
-        while (tokens.TryWord(out var option, out _))
+        error = "";
+        while (tokens.TryReadWord(out var option, out _))
         {
             var equals = option.IndexOf('=', StringComparison.Ordinal);
             var (name, value) = equals < 0 ? (option, "") : (option[..equals], option[(equals + 1)..]);
@@ -112,25 +112,25 @@ internal static class HbaLine
                 case ("map", HbaMethod.Peer or HbaMethod.Cert or HbaMethod.Gss):
                     map = maps.Find(value);
                     if (map is null)
-                        wrong = $"auth_ident_file has no map \"{value}\"";
+                        error = $"auth_ident_file has no map \"{value}\"";
                     break;
                 case ("include_realm", HbaMethod.Gss) when value is "0" or "1":
-                    realm = realm with { IsCompared = value == "1" };
+                    realm = realm with { IncludesRealm = value == "1" };
                     break;
                 case ("krb_realm", HbaMethod.Gss) when value.Length > 0:
-                    realm = realm with { Only = value };
+                    realm = realm with { RequiredRealm = value };
                     break;
                 default:
-                    wrong = $"invalid option \"{option}\" for this authentication method";
+                    error = $"invalid option \"{option}\" for this authentication method";
                     break;
             }
 
-            if (wrong.Length > 0)
+            if (error.Length > 0)
                 return false;
         }
 
         if (!tokens.AtEnd)
-            wrong = "unexpected comma after the authentication method";
-        return wrong.Length == 0;
+            error = "unexpected comma after the authentication method";
+        return error.Length == 0;
     }
 }

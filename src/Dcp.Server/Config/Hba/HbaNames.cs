@@ -5,73 +5,79 @@ internal sealed class HbaNames
 {
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly List<NamePattern> _patterns = [];
-    private bool _all;
-    private bool _same;
-    private bool _replication;
+    private bool _matchesAll;
+    private bool _matchesSameUser;
+    private bool _matchesReplication;
 
     /// <summary>
     /// Reads a list of names, keywords and files with names (<c>@file</c>). Null if it is invalid;
-    /// <paramref name="wrong"/> then has the reason.
+    /// <paramref name="error"/> then has the reason.
     /// </summary>
-    /// <param name="ofDatabases">In a list of databases, <c>sameuser</c> and <c>replication</c> are keywords.</param>
+    /// <param name="isDatabaseList">In a list of databases, <c>sameuser</c> and <c>replication</c> are
+    /// keywords.</param>
     /// <param name="readFile">Returns the text of a file that the list names, or null.</param>
-    internal static HbaNames? Read(HbaTokens tokens, bool ofDatabases, Func<string, string?> readFile, out string wrong)
+    internal static HbaNames? Read(
+        HbaTokens tokens,
+        bool isDatabaseList,
+        Func<string, string?> readFile,
+        out string error
+    )
     {
         HbaNames names = new();
         do
         {
-            if (!tokens.TryWord(out var word, out var quoted))
+            if (!tokens.TryReadWord(out var word, out var quoted))
             {
-                wrong = ofDatabases ? "missing database" : "missing user";
+                error = isDatabaseList ? "missing database" : "missing user";
                 return null;
             }
 
-            wrong = names.Add(word, quoted, ofDatabases, readFile);
-            if (wrong.Length > 0)
+            error = names.Add(word, quoted, isDatabaseList, readFile);
+            if (error.Length > 0)
                 return null;
         } while (tokens.SkipComma());
         return names;
     }
 
     /// <summary>The list contains the client's database.</summary>
-    internal bool HasDatabase(in HbaClient client)
+    internal bool MatchesDatabase(in HbaClient client)
     {
         if (client.Replication)
-            return _replication;
-        return Has(client.Database) || (_same && client.Database == client.User);
+            return _matchesReplication;
+        return Matches(client.Database) || (_matchesSameUser && client.Database == client.User);
     }
 
-    internal bool HasUser(string user) => Has(user);
+    internal bool MatchesUser(string user) => Matches(user);
 
-    private bool Has(string name)
+    private bool Matches(string name)
     {
-        if (_all || _names.Contains(name))
+        if (_matchesAll || _names.Contains(name))
             return true;
         foreach (var pattern in _patterns)
         {
-            if (pattern.Fits(name))
+            if (pattern.Matches(name))
                 return true;
         }
 
         return false;
     }
 
-    private string Add(string word, bool quoted, bool ofDatabases, Func<string, string?> readFile)
+    private string Add(string word, bool quoted, bool isDatabaseList, Func<string, string?> readFile)
     {
-        if (NamePattern.Is(word))
+        if (NamePattern.IsPattern(word))
         {
-            if (NamePattern.Read(word, out var wrong) is not { } pattern)
-                return wrong;
+            if (NamePattern.Read(word, out var error) is not { } pattern)
+                return error;
             _patterns.Add(pattern);
         }
         else if (quoted)
             _names.Add(word);
         else if (word == "all")
-            _all = true;
-        else if (ofDatabases && word == "sameuser")
-            _same = true;
-        else if (ofDatabases && word == "replication")
-            _replication = true;
+            _matchesAll = true;
+        else if (isDatabaseList && word == "sameuser")
+            _matchesSameUser = true;
+        else if (isDatabaseList && word == "replication")
+            _matchesReplication = true;
         else if (word is "samerole" or "samegroup" || word.StartsWith('+'))
             return $"{word}: matching by role membership is not supported";
         else if (word.StartsWith('@'))
@@ -90,10 +96,10 @@ internal sealed class HbaNames
             HbaTokens tokens = new(line);
             while (!tokens.AtEnd)
             {
-                if (!tokens.TryWord(out var word, out var quoted))
+                if (!tokens.TryReadWord(out var word, out var quoted))
                     tokens.SkipComma();
-                else if (AddOfFile(word, quoted) is { Length: > 0 } wrong)
-                    return $"file {file}: {wrong}";
+                else if (AddFromFile(word, quoted) is { Length: > 0 } error)
+                    return $"file {file}: {error}";
             }
         }
 
@@ -101,12 +107,12 @@ internal sealed class HbaNames
     }
 
     /// <summary>Adds a word from a file of names, where <c>all</c> is the only keyword.</summary>
-    private string AddOfFile(string word, bool quoted)
+    private string AddFromFile(string word, bool quoted)
     {
-        if (NamePattern.Is(word))
-            return Add(word, quoted, ofDatabases: false, _ => null);
+        if (NamePattern.IsPattern(word))
+            return Add(word, quoted, isDatabaseList: false, _ => null);
         if (!quoted && word == "all")
-            _all = true;
+            _matchesAll = true;
         else
             _names.Add(word);
         return "";

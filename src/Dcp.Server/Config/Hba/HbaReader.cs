@@ -10,7 +10,7 @@ internal sealed class HbaReader(
 )
 {
     /// <summary>PostgreSQL's limit, which also ends a file that includes itself.</summary>
-    private const int Deepest = 10;
+    private const int MaxIncludeDepth = 10;
 
     /// <summary>
     /// Reads a file. False if an included file cannot be read. Then no rule is used, because the missing file might
@@ -26,7 +26,7 @@ internal sealed class HbaReader(
             HbaTokens tokens = new(line);
             if (tokens.AtEnd)
                 continue;
-            new HbaTokens(line).TryWord(out var first, out _);
+            new HbaTokens(line).TryReadWord(out var first, out _);
             switch (first)
             {
                 case "include" or "include_if_exists" or "include_dir":
@@ -47,10 +47,10 @@ internal sealed class HbaReader(
 
     private void AddRule(HbaTokens tokens, Position at, string folder)
     {
-        var rule = HbaLine.Read(tokens, at.Line, maps, name => readFile(Path.Combine(folder, name)), out var wrong);
-        if (rule is null || tokens.IsBroken)
+        var rule = HbaLine.Read(tokens, at.Line, maps, name => readFile(Path.Combine(folder, name)), out var error);
+        if (rule is null || tokens.HasUnclosedQuote)
         {
-            problems.Warning(at, $"line ignored: {(tokens.IsBroken ? "unterminated quote" : wrong)}");
+            problems.Warning(at, $"line ignored: {(tokens.HasUnclosedQuote ? "unterminated quote" : error)}");
             return;
         }
 
@@ -61,38 +61,38 @@ internal sealed class HbaReader(
 
     private bool Include(HbaTokens tokens, Position at, string folder, int depth)
     {
-        tokens.TryWord(out var word, out _);
-        tokens.TryWord(out var name, out _);
+        tokens.TryReadWord(out var word, out _);
+        tokens.TryReadWord(out var name, out _);
         var path = Path.Combine(folder, name);
         var files =
             name.Length == 0 ? null
             : word == "include_dir" ? listFolder(path)
             : (IReadOnlyList<string>)[path];
-        if (files is null || depth >= Deepest)
-            return Refuse(
+        if (files is null || depth >= MaxIncludeDepth)
+            return Fail(
                 at,
                 $"{word} {name}",
-                depth >= Deepest ? "circular or too deeply nested includes" : "cannot be read"
+                depth >= MaxIncludeDepth ? "circular or too deeply nested includes" : "cannot be read"
             );
-        foreach (var one in files)
+        foreach (var included in files)
         {
-            if (readFile(one) is { } text)
+            if (readFile(included) is { } text)
             {
-                if (!Read(text, one, Path.GetDirectoryName(one) ?? "", depth + 1))
+                if (!Read(text, included, Path.GetDirectoryName(included) ?? "", depth + 1))
                     return false;
             }
             else if (word != "include_if_exists")
             {
-                return Refuse(at, $"{word} {name}", $"{one} cannot be read");
+                return Fail(at, $"{word} {name}", $"{included} cannot be read");
             }
         }
 
         return true;
     }
 
-    private bool Refuse(Position at, string what, string why)
+    private bool Fail(Position at, string subject, string reason)
     {
-        problems.Fault(at, $"{what}: {why}; all following rules are ignored");
+        problems.Fault(at, $"{subject}: {reason}; all following rules are ignored");
         return false;
     }
 }

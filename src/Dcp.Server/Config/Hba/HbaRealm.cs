@@ -1,22 +1,22 @@
 namespace Dcp.Server.Config.Hba;
 
 /// <summary>The options of a gss rule for the realm of a principal (<c>NAME@REALM</c>), as in PostgreSQL.</summary>
-/// <param name="IsCompared">The name that is compared includes the realm (include_realm).</param>
-/// <param name="Only">The only realm that is allowed (krb_realm); null: any.</param>
-internal sealed record HbaRealm(bool IsCompared, string? Only)
+/// <param name="IncludesRealm">The name that is compared includes the realm (include_realm).</param>
+/// <param name="RequiredRealm">The only realm that is allowed (krb_realm); null: any.</param>
+internal sealed record HbaRealm(bool IncludesRealm, string? RequiredRealm)
 {
     internal static HbaRealm Any { get; } = new(true, null);
 
     /// <summary>
     /// Null if the principal may log in as the user. Otherwise the reason for the log.
     /// </summary>
-    internal string? WhyNot(string principal, string user, IdentMap? map)
+    internal string? GetRejectionReason(string principal, string user, IdentMap? map)
     {
         var at = principal.IndexOf('@', StringComparison.Ordinal);
         var realm = at < 0 ? "" : principal[(at + 1)..];
-        if (Only is not null && realm != Only)
-            return $"gss: {principal} is not in the realm {Only} (krb_realm)";
-        var name = at < 0 || IsCompared ? principal : principal[..at];
+        if (RequiredRealm is not null && realm != RequiredRealm)
+            return $"gss: {principal} is not in the realm {RequiredRealm} (krb_realm)";
+        var name = at < 0 || IncludesRealm ? principal : principal[..at];
         if (map is not null)
             return map.Allows([name], user) ? null : $"gss: the map does not allow {name} to log in as {user}";
         return name == user ? null : $"gss: {name} cannot log in as {user}: the names differ, and the rule has no map";

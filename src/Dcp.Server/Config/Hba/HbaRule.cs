@@ -16,15 +16,15 @@ internal sealed record HbaRule(
     /// <summary>Of gss.</summary>
     internal HbaRealm Realm { get; init; } = HbaRealm.Any;
 
-    internal bool IsAbout(in HbaClient client)
+    internal bool Matches(in HbaClient client)
     {
         var connection = client.Address is null
             ? Connection == HbaConnection.Local
             : Connection == HbaConnection.Host
                 || Connection == (client.Tls ? HbaConnection.HostSsl : HbaConnection.HostNoSsl);
         return connection
-            && (client.Address is null || Addresses.Has(client.Address))
-            && Databases.HasDatabase(client)
-            && Users.HasUser(client.User);
+            && (client.Address is null || Addresses.Contains(client.Address))
+            && Databases.MatchesDatabase(client)
+            && Users.MatchesUser(client.User);
     }
 }

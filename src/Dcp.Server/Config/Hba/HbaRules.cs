@@ -15,13 +15,13 @@ public sealed class HbaRules
     public int Count => _rules.Count;
 
     /// <summary>A rule allows users that auth_file does not have: another service checks them.</summary>
-    internal bool HasOutsideMethods =>
+    internal bool HasExternalMethods =>
         _rules.Exists(rule => rule.Method is HbaMethod.Ldap or HbaMethod.Pam or HbaMethod.Gss);
 
     internal bool HasTrust => _rules.Exists(rule => rule.Method == HbaMethod.Trust);
 
     /// <summary>Some rule lets clients in without a secret: at a Unix socket, or else over TCP.</summary>
-    internal bool AsksNoSecret(bool isUnix) =>
+    internal bool AllowsPasswordless(bool isUnix) =>
         _rules.Exists(rule =>
             rule.Method is HbaMethod.Trust or HbaMethod.Peer && (rule.Connection == HbaConnection.Local) == isUnix
         );
@@ -34,7 +34,7 @@ public sealed class HbaRules
     {
         foreach (var rule in _rules)
         {
-            if (rule.IsAbout(client))
+            if (rule.Matches(client))
                 return rule;
         }
 

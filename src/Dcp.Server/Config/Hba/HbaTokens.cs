@@ -10,47 +10,47 @@ namespace Dcp.Server.Config.Hba;
 internal sealed class HbaTokens(string line)
 {
     private readonly StringBuilder _word = new();
-    private int _at;
+    private int _position;
 
     /// <summary>The line ends within quotes.</summary>
-    internal bool IsBroken { get; private set; }
+    internal bool HasUnclosedQuote { get; private set; }
 
     internal bool AtEnd
     {
         get
         {
-            while (_at < line.Length && char.IsWhiteSpace(line[_at]))
-                _at++;
-            return _at >= line.Length || line[_at] == '#';
+            while (_position < line.Length && char.IsWhiteSpace(line[_position]))
+                _position++;
+            return _position >= line.Length || line[_position] == '#';
         }
     }
 
     /// <summary>The rest of the line as written, including a comment.</summary>
-    internal string Rest => line[_at..].Trim();
+    internal string Rest => line[_position..].Trim();
 
     /// <summary>The next word; false at the end and at a comma.</summary>
-    internal bool TryWord(out string word, out bool quoted)
+    internal bool TryReadWord(out string word, out bool quoted)
     {
         word = "";
         quoted = false;
-        if (AtEnd || line[_at] == ',')
+        if (AtEnd || line[_position] == ',')
             return false;
         _word.Clear();
-        quoted = line[_at] == '"';
-        var inside = false;
-        for (; _at < line.Length; _at++)
+        quoted = line[_position] == '"';
+        var inQuotes = false;
+        for (; _position < line.Length; _position++)
         {
-            var c = line[_at];
-            if (c == '"' && inside && _at + 1 < line.Length && line[_at + 1] == '"')
+            var c = line[_position];
+            if (c == '"' && inQuotes && _position + 1 < line.Length && line[_position + 1] == '"')
             {
                 _word.Append('"');
-                _at++;
+                _position++;
             }
             else if (c == '"')
             {
-                inside = !inside;
+                inQuotes = !inQuotes;
             }
-            else if (!inside && (char.IsWhiteSpace(c) || c is ',' or '#'))
+            else if (!inQuotes && (char.IsWhiteSpace(c) || c is ',' or '#'))
             {
                 break;
             }
@@ -60,7 +60,7 @@ internal sealed class HbaTokens(string line)
             }
         }
 
-        IsBroken |= inside;
+        HasUnclosedQuote |= inQuotes;
         word = _word.ToString();
         return true;
     }
@@ -68,9 +68,9 @@ internal sealed class HbaTokens(string line)
     /// <summary>Skips a comma, if one is next.</summary>
     internal bool SkipComma()
     {
-        if (AtEnd || line[_at] != ',')
+        if (AtEnd || line[_position] != ',')
             return false;
-        _at++;
+        _position++;
         return true;
     }
 }

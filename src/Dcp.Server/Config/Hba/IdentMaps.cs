@@ -25,21 +25,21 @@ public sealed class IdentMaps
             HbaTokens tokens = new(line);
             if (tokens.AtEnd)
                 continue;
-            var wrong = "expected exactly three fields: map name, system user and database user";
+            var error = "expected exactly three fields: map name, system user and database user";
             if (
-                tokens.TryWord(out var name, out _)
-                && tokens.TryWord(out var system, out _)
-                && tokens.TryWord(out var user, out var quoted)
+                tokens.TryReadWord(out var name, out _)
+                && tokens.TryReadWord(out var system, out _)
+                && tokens.TryReadWord(out var user, out var quoted)
                 && tokens.AtEnd
-                && !tokens.IsBroken
+                && !tokens.HasUnclosedQuote
             )
             {
-                if (IdentPair.Read(system, user, quoted, out wrong) is { } pair)
+                if (IdentPair.Read(system, user, quoted, out error) is { } pair)
                     maps.Get(name).Add(pair);
             }
 
-            if (wrong.Length > 0)
-                problems.Warning(at, $"line ignored: {wrong}");
+            if (error.Length > 0)
+                problems.Warning(at, $"line ignored: {error}");
         }
 
         return maps;

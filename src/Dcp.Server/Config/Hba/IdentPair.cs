@@ -6,43 +6,44 @@ namespace Dcp.Server.Config.Hba;
 /// parentheses of the name. Immutable.
 /// </summary>
 /// <param name="user">Null for all users.</param>
-internal sealed class IdentPair(string system, NamePattern? systems, string? user, NamePattern? users)
+internal sealed class IdentPair(string systemName, NamePattern? systemPattern, string? user, NamePattern? userPattern)
 {
-    private const string Group = @"\1";
+    private const string GroupReference = @"\1";
 
-    /// <summary>Null if the line is invalid and ignored; <paramref name="wrong"/> then has the reason.</summary>
-    internal static IdentPair? Read(string system, string user, bool quoted, out string wrong)
+    /// <summary>Null if the line is invalid and ignored; <paramref name="error"/> then has the reason.</summary>
+    internal static IdentPair? Read(string systemName, string user, bool quoted, out string error)
     {
-        NamePattern? systems = null,
-            users = null;
-        wrong = "";
-        if (NamePattern.Is(system) && (systems = NamePattern.Read(system, out wrong)) is null)
+        NamePattern? systemPattern = null,
+            userPattern = null;
+        error = "";
+        if (NamePattern.IsPattern(systemName) && (systemPattern = NamePattern.Read(systemName, out error)) is null)
             return null;
-        if (NamePattern.Is(user) && (users = NamePattern.Read(user, out wrong)) is null)
+        if (NamePattern.IsPattern(user) && (userPattern = NamePattern.Read(user, out error)) is null)
             return null;
         if (user.StartsWith('+') && !quoted)
         {
-            wrong = $"{user}: matching by role membership is not supported";
+            error = $"{user}: matching by role membership is not supported";
             return null;
         }
 
-        return new IdentPair(system, systems, user == "all" && !quoted ? null : user, users);
+        return new IdentPair(systemName, systemPattern, user == "all" && !quoted ? null : user, userPattern);
     }
 
     /// <summary>A client with this name may log in as this user.</summary>
-    internal bool Allows(string name, string asked)
+    internal bool Allows(string name, string requestedUser)
     {
-        if (systems is null)
-            return name == system && Takes(asked, "");
-        return systems.FirstGroupOf(name) is { } group && Takes(asked, group);
+        if (systemPattern is null)
+            return name == systemName && MatchesUser(requestedUser, "");
+        return systemPattern.GetFirstGroup(name) is { } group && MatchesUser(requestedUser, group);
     }
 
-    private bool Takes(string asked, string group)
+    private bool MatchesUser(string requestedUser, string group)
     {
-        if (users is not null)
-            return users.Fits(asked);
+        if (userPattern is not null)
+            return userPattern.Matches(requestedUser);
         if (user is null)
             return true;
-        return asked == (systems is null ? user : user.Replace(Group, group, StringComparison.Ordinal));
+        return requestedUser
+            == (systemPattern is null ? user : user.Replace(GroupReference, group, StringComparison.Ordinal));
     }
 }

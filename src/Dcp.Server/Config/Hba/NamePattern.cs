@@ -13,29 +13,29 @@ internal sealed class NamePattern
 
     private NamePattern(Regex regex) => _regex = regex;
 
-    internal static bool Is(string word) => word.StartsWith('/');
+    internal static bool IsPattern(string word) => word.StartsWith('/');
 
-    /// <summary>Null if the expression is invalid; <paramref name="wrong"/> then has the reason.</summary>
-    internal static NamePattern? Read(string word, out string wrong)
+    /// <summary>Null if the expression is invalid; <paramref name="error"/> then has the reason.</summary>
+    internal static NamePattern? Read(string word, out string error)
     {
-        wrong = "";
+        error = "";
         try
         {
             return new NamePattern(new Regex(word[1..], RegexOptions.NonBacktracking | RegexOptions.CultureInvariant));
         }
         catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
         {
-            wrong = $"invalid regular expression \"{word}\": {exception.Message}";
+            error = $"invalid regular expression \"{word}\": {exception.Message}";
             return null;
         }
     }
 
-    internal bool Fits(string name) => _regex.IsMatch(name);
+    internal bool Matches(string name) => _regex.IsMatch(name);
 
     /// <summary>
     /// The text in the first parentheses of a matching name; empty without parentheses. Null if the name does not
     /// match.
     /// </summary>
-    internal string? FirstGroupOf(string name) =>
+    internal string? GetFirstGroup(string name) =>
         _regex.Match(name) is { Success: true } match ? match.Groups[1].Value : null;
 }

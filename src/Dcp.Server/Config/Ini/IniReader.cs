@@ -9,34 +9,35 @@ namespace Dcp.Server.Config.Ini;
 /// continues.
 /// </summary>
 /// <param name="problems">Receives the problems.</param>
-/// <param name="refuse">Returns the reason why a section cannot be used, or null. Its lines are then skipped.</param>
-internal sealed class IniReader(ProblemList problems, Func<string, string?> refuse)
+/// <param name="validateSection">Returns the reason why a section cannot be used, or null. Its lines are then
+/// skipped.</param>
+internal sealed class IniReader(ProblemList problems, Func<string, string?> validateSection)
 {
     /// <summary>Limit of nested includes.</summary>
-    public const int DeepestInclude = 10;
+    public const int MaxIncludeDepth = 10;
 
     /// <summary>Limit of files in total, because includes could multiply without a cycle.</summary>
-    public const int MostFiles = 256;
+    public const int MaxFiles = 256;
 
     /// <summary>The characters that count as white space within a line.</summary>
     internal const string Blanks = " \t\r\f\v";
 
-    private const string NameMarks = "_.-*";
+    private const string NamePunctuation = "_.-*";
     private const string Include = "%include";
 
     private static readonly SearchValues<char> NameChars = SearchValues.Create(
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789" + NameMarks
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789" + NamePunctuation
     );
 
     private readonly List<IniEntry> _entries = [];
     private readonly List<string> _files = [];
     private readonly List<(string, Position)> _sections = [];
-    private readonly Stack<string> _open = new();
+    private readonly Stack<string> _includeStack = new();
     private string? _section;
-    private bool _skip;
-    private bool _outsideReported;
-    private HashSet<int> _broken = [];
-    private long _bytesLeft = TextFile.LongestConfig;
+    private bool _skipSection;
+    private bool _hasReportedNoSection;
+    private HashSet<int> _invalidLines = [];
+    private long _bytesLeft = TextFile.MaxConfigSize;
 
     public IReadOnlyList<IniEntry> Entries => _entries;
 
@@ -47,7 +48,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
     public IReadOnlyList<string> Files => _files;
 
     /// <summary>A second directory for relative includes, after the working directory; null for none.</summary>
-    public string? AlsoIn { get; init; }
+    public string? FallbackDirectory { get; init; }
 
     public void ReadFile(string path) => ReadFile(path, null);
 
@@ -61,41 +62,41 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
 
     private void ReadFile(string path, Position? includedAt)
     {
-        var full = FullPath(path);
-        if (WhyNot(path, full) is { } wrong)
+        var fullPath = FullPath(path);
+        if (ValidateInclude(path, fullPath) is { } error)
         {
-            problems.Error(includedAt ?? new Position(path, 0), wrong);
+            problems.Error(includedAt ?? new Position(path, 0), error);
             return;
         }
-        HashSet<int> broken = [];
-        var text = TextFile.Read(path, TextFile.LongestConfig, out var at, out wrong!, broken);
+        HashSet<int> invalidLines = [];
+        var text = TextFile.Read(path, TextFile.MaxConfigSize, out var at, out error!, invalidLines);
         if (text is null)
         {
             // A missing include is reported at the line that names it, and a problem within it at its own line.
             var atInclude = includedAt is not null && at.Line == 0;
-            problems.Error(atInclude ? includedAt!.Value : at, atInclude ? $"%include {path}: {wrong}" : wrong);
+            problems.Error(atInclude ? includedAt!.Value : at, atInclude ? $"%include {path}: {error}" : error);
             return;
         }
         _bytesLeft -= text.Length;
         if (!_files.Contains(path))
             _files.Add(path);
-        _open.Push(full);
-        (broken, _broken) = (_broken, broken);
+        _includeStack.Push(fullPath);
+        (invalidLines, _invalidLines) = (_invalidLines, invalidLines);
         ReadText(text, path);
-        _broken = broken;
-        _open.Pop();
+        _invalidLines = invalidLines;
+        _includeStack.Pop();
     }
 
-    private string? WhyNot(string path, string full)
+    private string? ValidateInclude(string path, string fullPath)
     {
-        if (_open.Contains(full))
+        if (_includeStack.Contains(fullPath))
             return $"%include {path}: circular include";
-        if (_open.Count > DeepestInclude)
-            return $"%include {path}: includes are nested more than {DeepestInclude} levels deep";
-        if (_files.Count >= MostFiles)
-            return $"%include {path}: more than {MostFiles} files";
+        if (_includeStack.Count > MaxIncludeDepth)
+            return $"%include {path}: includes are nested more than {MaxIncludeDepth} levels deep";
+        if (_files.Count >= MaxFiles)
+            return $"%include {path}: more than {MaxFiles} files";
         return _bytesLeft < 0
-            ? $"%include {path}: more than {TextFile.LongestConfig >> 20} MB of configuration in total"
+            ? $"%include {path}: more than {TextFile.MaxConfigSize >> 20} MB of configuration in total"
             : null;
     }
 
@@ -113,7 +114,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
 
     private void ReadLine(ReadOnlySpan<char> line, Position at)
     {
-        if (_broken.Contains(at.Line))
+        if (_invalidLines.Contains(at.Line))
         {
             // A faulty comment has no effect, and a faulty entry only affects its own clients. Anything else changes
             // the meaning of later lines.
@@ -140,11 +141,11 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
 
     private void OpenSection(string? name, Position at)
     {
-        var wrong = name is null ? "section header has no closing ]" : refuse(name);
+        var error = name is null ? "section header has no closing ]" : validateSection(name);
         _section = name;
-        _skip = wrong is not null;
-        if (wrong is not null)
-            problems.Error(at, wrong);
+        _skipSection = error is not null;
+        if (error is not null)
+            problems.Error(at, error);
         else
             _sections.Add((name!, at));
     }
@@ -159,17 +160,17 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
             ReadInclude(line[Include.Length..].Trim(Blanks).ToString(), at);
             return;
         }
-        if (_skip)
+        if (_skipSection)
             return;
         if (_section is null)
         {
-            if (!_outsideReported)
+            if (!_hasReportedNoSection)
                 problems.Error(at, "a setting must be inside a section, such as [pgbouncer]");
-            _outsideReported = true;
+            _hasReportedNoSection = true;
             return;
         }
-        if (ReadName(ref line, Config.Sections.HasTwoWords(_section), out var name) is { } wrong)
-            problems.Error(at, wrong);
+        if (ReadName(ref line, Config.Sections.HasNamedItems(_section), out var name) is { } error)
+            problems.Error(at, error);
         else
             _entries.Add(new IniEntry(_section, name, line[1..].Trim(Blanks).ToString(), at));
     }
@@ -179,14 +180,14 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
         if (path.Length == 0)
             problems.Error(at, "%include requires a file name");
         else
-            ReadFile(AlsoIn is { } other && !Path.Exists(path) ? Path.Combine(other, path) : path, at);
+            ReadFile(FallbackDirectory is { } other && !Path.Exists(path) ? Path.Combine(other, path) : path, at);
     }
 
     /// <summary>
     /// Removes the name from the line, which then begins with <c>=</c>. Returns the problem if there is one, without
     /// the line itself, which may be a secret.
     /// </summary>
-    private static string? ReadName(ref ReadOnlySpan<char> line, bool twoWords, out string name)
+    private static string? ReadName(ref ReadOnlySpan<char> line, bool allowTwoWords, out string name)
     {
         name = "";
         if (line.IndexOf('=') < 0)
@@ -202,14 +203,14 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> refu
         }
 
         line = line.TrimStart(Blanks);
-        if (twoWords && !quoted && !line.IsEmpty && line.IndexOfAnyExcept(NameChars) is var second and > 0)
+        if (allowTwoWords && !quoted && !line.IsEmpty && line.IndexOfAnyExcept(NameChars) is var second and > 0)
         {
             // A name of two words, such as "node ha1 = ...".
             name = $"{name} {line[..second]}";
             line = line[second..].TrimStart(Blanks);
         }
         if (line.IsEmpty || line[0] != '=')
-            return $"expected name = value; double-quote names with characters other than letters, digits and {NameMarks}";
+            return $"expected name = value; double-quote names with characters other than letters, digits and {NamePunctuation}";
         return name.Length == 0 ? "missing name before =" : null;
     }
 }

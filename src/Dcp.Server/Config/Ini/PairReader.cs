@@ -16,20 +16,20 @@ internal static class PairReader
     );
 
     /// <summary>
-    /// The pairs before the first mistake, which <paramref name="wrong"/> describes; null if there is none.
+    /// The pairs before the first mistake, which <paramref name="error"/> describes; null if there is none.
     /// </summary>
-    public static List<KeyValuePair<string, string>> Read(string text, out string? wrong)
+    public static List<KeyValuePair<string, string>> Read(string text, out string? error)
     {
         List<KeyValuePair<string, string>> pairs = [];
         var rest = text.AsSpan().Trim(" \t");
-        wrong = null;
+        error = null;
         while (!rest.IsEmpty)
         {
-            wrong = ReadKey(ref rest, out var key);
-            if (wrong is not null)
+            error = ReadKey(ref rest, out var key);
+            if (error is not null)
                 break;
-            wrong = ReadValue(ref rest, key, out var value);
-            if (wrong is not null)
+            error = ReadValue(ref rest, key, out var value);
+            if (error is not null)
                 break;
             pairs.Add(new(key, value));
             rest = rest.TrimStart(" \t");
@@ -42,14 +42,14 @@ internal static class PairReader
         if (rest[0] is ';' or '#')
         {
             key = "";
-            return PlainValue.CommentText;
+            return ValueSanitizer.CommentError;
         }
         var end = rest.IndexOfAny("= \t");
         key = (end < 0 ? rest : rest[..end]).ToString();
         if (key is ['"' or '\'', ..])
             return "remove the quotes around the key=value pairs";
         if (key.Contains(NoBreakSpace))
-            return $"separate the pairs with a space, not {Name(NoBreakSpace)}";
+            return $"separate the pairs with a space, not {DescribeSeparator(NoBreakSpace)}";
         if (key.Length == 0)
             return "missing key before =";
         rest = end < 0 ? [] : rest[end..].TrimStart(" \t");
@@ -63,18 +63,18 @@ internal static class PairReader
     }
 
     /// <summary>The characters between this value and the next key, if they are not spaces; otherwise null.</summary>
-    private static string? WrongSeparator(string value)
+    private static string? FindInvalidSeparator(string value)
     {
         if (value is [.., ';'])
-            return Name(';');
+            return DescribeSeparator(';');
         var equals = value.IndexOf('=');
         if (equals < 0)
             return null;
         var at = value.AsSpan(0, equals).LastIndexOfAnyExcept(s_keyChars);
-        return Name(at < 0 ? '=' : value[at]);
+        return DescribeSeparator(at < 0 ? '=' : value[at]);
     }
 
-    private static string Name(char separator) =>
+    private static string DescribeSeparator(char separator) =>
         separator switch
         {
             ',' => "a comma",
@@ -90,7 +90,7 @@ internal static class PairReader
         if (!QuotedText.TryReadValue(ref rest, out value))
             return $"the value of {key} has no closing single quote";
         // The pairs are not shown, because they may contain a password.
-        if (!isQuoted && key is "host" or "port" or "dbname" or "user" && WrongSeparator(value) is { } separator)
+        if (!isQuoted && key is "host" or "port" or "dbname" or "user" && FindInvalidSeparator(value) is { } separator)
             return $"separate the pairs with a space, not {separator}";
         return value.Length > 0 ? null
             : isQuoted ? $"{key} has an empty value; omit the key instead"

@@ -7,41 +7,41 @@ namespace Dcp.Server.Config.Ini;
 internal static class TextFile
 {
     /// <summary>Longest configuration file, in bytes. A real one has a few thousand.</summary>
-    public const int LongestConfig = 16 << 20;
+    public const int MaxConfigSize = 16 << 20;
 
     /// <summary>Longest auth_file, in bytes. Enough for more than 300,000 SCRAM secrets.</summary>
-    public const int LongestUserList = 64 << 20;
+    public const int MaxUserListSize = 64 << 20;
 
     /// <summary>The problem of a single line, not of the file.</summary>
     public const string NotUtf8 = "line ignored: invalid UTF-8";
 
     /// <summary>Time limit for the writer of a pipe.</summary>
-    private static readonly TimeSpan s_longestWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_pipeTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly UTF8Encoding Strict = new(
+    private static readonly UTF8Encoding StrictUtf8 = new(
         encoderShouldEmitUTF8Identifier: false,
         throwOnInvalidBytes: true
     );
 
     /// <summary>The text of a file, or null with the problem and its position.</summary>
-    /// <param name="broken">Receives the numbers of lines with invalid UTF-8, and the text is still read. If null, such
-    /// lines make the whole file invalid.</param>
+    /// <param name="invalidLines">Receives the numbers of lines with invalid UTF-8, and the text is still read. If
+    /// null, such lines make the whole file invalid.</param>
     public static string? Read(
         string path,
         int limit,
         out Position at,
-        out string wrong,
-        ICollection<int>? broken = null
+        out string error,
+        ICollection<int>? invalidLines = null
     )
     {
         at = new Position(path, 0);
-        var bytes = ReadBytes(path, limit, out wrong);
+        var bytes = ReadBytes(path, limit, out error);
         if (bytes is null)
             return null;
         // Some spreadsheets still write the line ends of old Macs.
         if (!bytes.Contains((byte)'\n'))
             bytes.AsSpan().Replace((byte)'\r', (byte)'\n');
-        return Decode(bytes, path, out at, out wrong, broken);
+        return Decode(bytes, path, out at, out error, invalidLines);
     }
 
     /// <summary>Decodes UTF-8 without zero bytes. A byte order mark at the beginning is ignored.</summary>
@@ -50,74 +50,74 @@ internal static class TextFile
         ReadOnlySpan<byte> bytes,
         string path,
         out Position at,
-        out string wrong,
-        ICollection<int>? broken = null
+        out string error,
+        ICollection<int>? invalidLines = null
     )
     {
         at = new Position(path, 0);
-        wrong = "";
+        error = "";
         if (bytes.StartsWith(Encoding.UTF8.Preamble))
             bytes = bytes[Encoding.UTF8.Preamble.Length..];
         if (bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..])
         {
-            wrong = "the file is UTF-16; save it as UTF-8";
+            error = "the file is UTF-16; save it as UTF-8";
             return null;
         }
         var zero = bytes.IndexOf((byte)0);
         if (zero >= 0)
         {
-            at = new Position(path, LineOf(bytes, zero));
-            wrong = "not a text file: it contains a NUL byte";
+            at = new Position(path, GetLineNumber(bytes, zero));
+            error = "not a text file: it contains a NUL byte";
             return null;
         }
         try
         {
-            return Strict.GetString(bytes);
+            return StrictUtf8.GetString(bytes);
         }
-        catch (DecoderFallbackException) when (broken is not null)
+        catch (DecoderFallbackException) when (invalidLines is not null)
         {
             var number = 0;
             foreach (var line in bytes.Split((byte)'\n'))
             {
                 number++;
                 if (!Utf8.IsValid(bytes[line]))
-                    broken.Add(number);
+                    invalidLines.Add(number);
             }
             return Encoding.UTF8.GetString(bytes);
         }
         catch (DecoderFallbackException e)
         {
-            at = new Position(path, LineOf(bytes, Math.Clamp(e.Index, 0, bytes.Length)));
-            wrong = "not a text file: invalid UTF-8";
+            at = new Position(path, GetLineNumber(bytes, Math.Clamp(e.Index, 0, bytes.Length)));
+            error = "not a text file: invalid UTF-8";
             return null;
         }
     }
 
-    private static int LineOf(ReadOnlySpan<byte> bytes, int index) => bytes[..index].Count((byte)'\n') + 1;
+    private static int GetLineNumber(ReadOnlySpan<byte> bytes, int index) => bytes[..index].Count((byte)'\n') + 1;
 
-    private static byte[]? ReadBytes(string path, int limit, out string wrong)
+    private static byte[]? ReadBytes(string path, int limit, out string error)
     {
-        wrong = "";
+        error = "";
         try
         {
             if (Directory.Exists(path))
-                wrong = "is a directory, not a file";
+                error = "is a directory, not a file";
             else if (ReadAtMost(path, limit) is { } bytes)
                 return bytes;
             else
-                wrong = $"larger than {limit >> 20} MB";
+                error = $"larger than {limit >> 20} MB";
         }
         catch (UnauthorizedAccessException)
         {
-            wrong = "cannot be read: permission denied";
+            error = "cannot be read: permission denied";
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            wrong = "no such file";
+            error = "no such file";
         }
         catch (Exception e) when (e is IOException or ArgumentException or NotSupportedException)
         {
-            wrong = $"cannot be read: {e.Message}";
+            error = $"cannot be read: {e.Message}";
         }
         return null;
     }
@@ -125,7 +125,7 @@ internal static class TextFile
     // Reads without asking for the length, because pipes and files in /proc have none.
     private static byte[]? ReadAtMost(string path, int limit)
     {
-        using var stream = ReadFile.Open(path, s_longestWait)
+        using var stream = FileOpener.Open(path, s_pipeTimeout)
             ?? throw new IOException("no process is writing to this pipe");
         if (stream.CanSeek && stream.Length > limit)
             return null;

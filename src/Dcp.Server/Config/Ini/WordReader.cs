@@ -8,13 +8,13 @@ internal static class WordReader
 {
     /// <summary>
     /// Each word as a key and a value, which is empty for a word by itself. Null if there is a mistake, which
-    /// <paramref name="wrong"/> describes.
+    /// <paramref name="error"/> describes.
     /// </summary>
-    public static List<KeyValuePair<string, string>>? Read(string text, out string wrong)
+    public static List<KeyValuePair<string, string>>? Read(string text, out string error)
     {
         List<KeyValuePair<string, string>> words = [];
         var rest = text.AsSpan().Trim(" \t");
-        wrong = "";
+        error = "";
         while (!rest.IsEmpty)
         {
             var end = rest.IndexOfAny("= \t");
@@ -22,14 +22,14 @@ internal static class WordReader
             rest = end < 0 ? [] : rest[end..];
             if (key.Length == 0)
             {
-                wrong = "missing key before =";
+                error = "missing key before =";
                 return null;
             }
 
             var value = "";
             if (rest is ['=', ..] && !ReadValue(ref rest, out value))
             {
-                wrong = $"the value of {key} is missing or has no closing single quote";
+                error = $"the value of {key} is missing or has no closing single quote";
                 return null;
             }
 

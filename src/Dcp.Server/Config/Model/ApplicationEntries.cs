@@ -36,10 +36,10 @@ public sealed class ApplicationEntries
     {
         foreach (var (name, entry) in Routes)
         {
-            var fits = name.EndsWith('*')
+            var matches = name.EndsWith('*')
                 ? application.StartsWith(name[..^1], StringComparison.Ordinal)
                 : application == name;
-            if (fits)
+            if (matches)
                 return entry;
         }
 

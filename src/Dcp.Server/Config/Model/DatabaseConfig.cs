@@ -14,7 +14,7 @@ public sealed record DatabaseConfig
     public bool IsAuto { get; init; }
 
     /// <summary>The settings for this database's pools and clients.</summary>
-    public OwnSettings Own { get; init; } = OwnSettings.None;
+    public EntryOverrides Overrides { get; init; } = EntryOverrides.None;
 
     public string? DbNameAsWritten { get; init; }
 
@@ -47,7 +47,7 @@ public sealed record DatabaseConfig
 
     public string? AuthDbName { get; init; }
 
-    /// <summary>Null if not set (see <see cref="Effective.Signals"/>).</summary>
+    /// <summary>Null if not set (see <see cref="EffectiveSettings.GetLoadSignals"/>).</summary>
     public CheckMethod? AutoPoolSignals { get; init; }
 
     /// <summary>The number of cores of each host; 0 if not set.</summary>
@@ -62,7 +62,7 @@ public sealed record DatabaseConfig
     /// <summary>Servers read from the nearest replicas, whose data is a few seconds old, and cannot write.</summary>
     public bool FollowerReads { get; init; }
 
-    /// <summary>Functions that leave nothing in a session, whatever the catalogue says about them.</summary>
+    /// <summary>Functions that leave nothing in a session, whatever the catalog says about them.</summary>
     public NameList HarmlessFunctions { get; init; } = NameList.Empty;
 
     /// <summary>Other entries for certain applications that ask for this one.</summary>
@@ -84,13 +84,15 @@ public sealed record DatabaseConfig
     /// standbys, which must not begin to get writes.
     /// </summary>
     public SessionAttrs SessionAttrs =>
-        GivenSessionAttrs
+        ExplicitSessionAttrs
         ?? (
-            Reads.IsSwitchedOff && Targets.Count > 1 && Dialect.HasStandbys ? SessionAttrs.ReadWrite : SessionAttrs.Any
+            Reads.IsExplicitlyOff && Targets.Count > 1 && Dialect.HasStandbys
+                ? SessionAttrs.ReadWrite
+                : SessionAttrs.Any
         );
 
     /// <summary>The value of target_session_attrs; null if the entry has none.</summary>
-    public SessionAttrs? GivenSessionAttrs { get; init; }
+    public SessionAttrs? ExplicitSessionAttrs { get; init; }
 
     /// <summary>The kind of database.</summary>
     public Flavor Flavor
@@ -112,10 +114,10 @@ public sealed record DatabaseConfig
     public Locality? Locality { get; init; }
 
     /// <summary>The cluster's list of nodes adds further hosts.</summary>
-    public bool FollowsNodeList { get; init; }
+    public bool DiscoversNodes { get; init; }
 
-    /// <summary>Time between two questions for the cluster's list.</summary>
-    public TimeSpan NodeListInter { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>Time between two queries for the cluster's list.</summary>
+    public TimeSpan NodeListInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of vCPUs of one host, for advice; 0 if not set.</summary>
     public int NodeVcpus { get; init; }
@@ -128,7 +130,7 @@ public sealed record DatabaseConfig
 
     public TimeSpan SlowStart { get; init; }
 
-    public bool CutsWhenDown { get; init; }
+    public bool ClosesConnectionsWhenDown { get; init; }
 
     public string? ClientEncoding { get; init; }
 
@@ -139,14 +141,14 @@ public sealed record DatabaseConfig
     public string? ApplicationName { get; init; }
 
     /// <summary>The fallback entry applied to a database without an entry of its own.</summary>
-    public DatabaseConfig For(string name) => this with { Name = name, IsAuto = true };
+    public DatabaseConfig ForDatabase(string name) => this with { Name = name, IsAuto = true };
 
     /// <summary>
     /// Servers that were opened with <paramref name="other"/> may stay in use with this entry. False after a change of
     /// target, dbname, user, password, connect_query, auth_dbname, auth_query, load_balance_hosts,
     /// target_session_attrs, follower_reads or quality_of_service. Such servers are closed when they are released.
     /// </summary>
-    public bool KeepsServersOf(DatabaseConfig other) =>
+    public bool CanReuseServersOf(DatabaseConfig other) =>
         DbName == other.DbName
         && Targets.SequenceEqual(other.Targets)
         && User == other.User
@@ -158,5 +160,6 @@ public sealed record DatabaseConfig
         && SessionAttrs == other.SessionAttrs
         && FollowerReads == other.FollowerReads
         && Identity == other.Identity
-        && Own.Over(PoolerSettings.Default).QualityOfService == other.Own.Over(PoolerSettings.Default).QualityOfService;
+        && Overrides.ApplyTo(PoolerSettings.Default).QualityOfService
+            == other.Overrides.ApplyTo(PoolerSettings.Default).QualityOfService;
 }

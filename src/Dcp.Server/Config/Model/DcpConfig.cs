@@ -20,11 +20,11 @@ public sealed record DcpConfig
     public DatabaseConfig? Fallback { get; init; }
 
     /// <summary>Entries for all names with an ending, such as <c>*_ro</c>.</summary>
-    public IReadOnlyList<DatabaseConfig> Endings { get; init; } = [];
+    public IReadOnlyList<DatabaseConfig> SuffixEntries { get; init; } = [];
 
     /// <summary>All entries of [databases] as written.</summary>
     internal IEnumerable<DatabaseConfig> Entries =>
-        Databases.Values.Concat(Endings).Concat(Fallback is null ? [] : [Fallback]);
+        Databases.Values.Concat(SuffixEntries).Concat(Fallback is null ? [] : [Fallback]);
 
     /// <summary>The addresses that entries of [databases] have of their own.</summary>
     public IReadOnlyDictionary<BindAddress, EntryAddress> Addresses { get; init; } =
@@ -70,7 +70,7 @@ public sealed record DcpConfig
     public Hba.HbaRules Hba { get; init; } = Config.Hba.HbaRules.Empty;
 
     /// <summary>The position of each setting of [pgbouncer].</summary>
-    internal IReadOnlyDictionary<string, Position> Written { get; init; } = new Dictionary<string, Position>();
+    internal IReadOnlyDictionary<string, Position> SettingPositions { get; init; } = new Dictionary<string, Position>();
 
     /// <summary>The files that were read: first the main one, then its includes.</summary>
     public required IReadOnlyList<string> Files { get; init; }
@@ -83,23 +83,24 @@ public sealed record DcpConfig
     {
         if (Databases.TryGetValue(name, out var database))
             return database;
-        return name == ConsoleDatabase ? null : VirtualCluster.Find(this, name) ?? FindShared(name);
+        return name == ConsoleDatabase ? null : VirtualCluster.Find(this, name) ?? FindByWildcard(name);
     }
 
     /// <summary>The entry of a database, made from one for many databases. Null if none stands for it.</summary>
-    internal DatabaseConfig? FindShared(string name)
+    internal DatabaseConfig? FindByWildcard(string name)
     {
-        foreach (var shared in Endings)
+        foreach (var wildcard in SuffixEntries)
         {
-            if (SharedEntry.For(shared, name) is { } entry)
+            if (WildcardEntry.Resolve(wildcard, name) is { } entry)
                 return entry;
         }
 
-        return Fallback?.For(name);
+        return Fallback?.ForDatabase(name);
     }
 
     /// <summary>The origin of a setting's value: a file's line, a variable, SET, or a default.</summary>
-    internal string SourceOf(string setting) => Written.TryGetValue(setting, out var at) ? $"{at}" : "default";
+    internal string DescribeSource(string setting) =>
+        SettingPositions.TryGetValue(setting, out var at) ? $"{at}" : "default";
 
     public UserConfig? FindUser(string name) => Users.GetValueOrDefault(name);
 }

@@ -8,7 +8,7 @@ public sealed class EntryAddress
 {
     private readonly Dictionary<string, string> _entries = new(StringComparer.Ordinal);
     private readonly List<DatabaseConfig> _owners = [];
-    private readonly List<string> _shared = [];
+    private readonly List<string> _wildcards = [];
     private bool _hasClusters;
 
     private EntryAddress(BindAddress address) => Address = address;
@@ -28,7 +28,7 @@ public sealed class EntryAddress
             : $"database \"{_owners[0].Name}\" and {_owners.Count - 1} more";
 
     /// <summary>All addresses of entries. Reports names that could mean several entries.</summary>
-    internal static IReadOnlyDictionary<BindAddress, EntryAddress> Of(
+    internal static IReadOnlyDictionary<BindAddress, EntryAddress> CreateAll(
         IEnumerable<DatabaseConfig> entries,
         ProblemList problems
     )
@@ -43,8 +43,8 @@ public sealed class EntryAddress
                 address._owners.Add(entry);
                 address._hasClusters |= entry.VirtualClusters.Names.Count > 0;
                 address._entries.Add(entry.Name, entry.Name);
-                if (SharedEntry.Is(entry.Name))
-                    address._shared.Add(entry.Name);
+                if (WildcardEntry.IsWildcard(entry.Name))
+                    address._wildcards.Add(entry.Name);
             }
         }
 
@@ -54,17 +54,17 @@ public sealed class EntryAddress
     }
 
     /// <summary>The name of the entry that a client gets; null if it asks for none of this address.</summary>
-    public string? Find(string asked)
+    public string? Find(string requested)
     {
-        if (!SharedEntry.Is(asked) && _entries.TryGetValue(asked, out var entry))
+        if (!WildcardEntry.IsWildcard(requested) && _entries.TryGetValue(requested, out var entry))
             return entry;
 
-        var dot = asked.IndexOf('.', StringComparison.Ordinal);
-        if (dot > 0 && _hasClusters && Find(asked[(dot + 1)..]) is { } database)
-            return VirtualCluster.NameOf(asked[..dot], database);
-        if (_shared.Exists(shared => SharedEntry.Covers(shared, asked)))
-            return asked;
-        return _shared.Count > 0 ? SharedEntry.NameOf(_shared[0], asked) : null;
+        var dot = requested.IndexOf('.', StringComparison.Ordinal);
+        if (dot > 0 && _hasClusters && Find(requested[(dot + 1)..]) is { } database)
+            return VirtualCluster.FormatName(requested[..dot], database);
+        if (_wildcards.Exists(wildcard => WildcardEntry.Matches(wildcard, requested)))
+            return requested;
+        return _wildcards.Count > 0 ? WildcardEntry.GetName(_wildcards[0], requested) : null;
     }
 
     /// <summary>Adds the names of the databases, unless an entry has the same name.</summary>
@@ -72,7 +72,7 @@ public sealed class EntryAddress
     {
         foreach (var owner in _owners)
         {
-            var database = SharedEntry.Is(owner.Name) ? SharedEntry.Any : owner.DbName;
+            var database = WildcardEntry.IsWildcard(owner.Name) ? WildcardEntry.Any : owner.DbName;
             if (!_entries.TryAdd(database, owner.Name) && _entries[database] is var first && first != database)
                 problems.Warning(
                     owner.At,

@@ -20,7 +20,7 @@ public sealed class HostGroup
     public string Name => _targets.Select(target => target.ToString()).Min(StringComparer.Ordinal)!;
 
     /// <summary>Groups all entries, in the order of the file.</summary>
-    public static IReadOnlyList<HostGroup> Of(DcpConfig config)
+    public static IReadOnlyList<HostGroup> CreateAll(DcpConfig config)
     {
         Dictionary<Target, HostGroup> byTarget = [];
         foreach (var entry in config.Entries)
@@ -31,10 +31,10 @@ public sealed class HostGroup
                 group = new HostGroup();
             foreach (var target in entry.Targets)
             {
-                if (!byTarget.TryGetValue(target, out var known))
+                if (!byTarget.TryGetValue(target, out var existing))
                     group._targets.Add(target);
-                else if (known != group)
-                    group.Join(known, byTarget);
+                else if (existing != group)
+                    group.Merge(existing, byTarget);
                 byTarget[target] = group;
             }
 
@@ -45,9 +45,9 @@ public sealed class HostGroup
     }
 
     /// <summary>Maximum number of connections to the server (max_host_connections); 0 for no limit.</summary>
-    public int LimitOf(PoolerSettings settings) =>
+    public int GetLimit(PoolerSettings settings) =>
         _entries
-            .Select(entry => entry.Own.Over(settings).MaxHostConnections)
+            .Select(entry => entry.Overrides.ApplyTo(settings).MaxHostConnections)
             .Where(limit => limit > 0)
             .DefaultIfEmpty(0)
             .Min();
@@ -56,24 +56,24 @@ public sealed class HostGroup
     /// Number of connections that the pools can open together if each entry is used by one user; null if there is no
     /// limit.
     /// </summary>
-    public int? CountPools(DcpConfig config)
+    public int? CountMaxConnections(DcpConfig config)
     {
         long sum = 0;
         foreach (var entry in _entries)
         {
-            var settings = config.SettingsOf(entry, entry.User);
-            var most = settings.PoolSize == 0 ? int.MaxValue : (long)settings.PoolSize + settings.ReserveServers;
+            var settings = config.GetSettings(entry, entry.User);
+            var max = settings.PoolSize == 0 ? int.MaxValue : (long)settings.PoolSize + settings.ReserveServers;
             if (settings.MaxDbConnections > 0)
-                most = Math.Min(most, settings.MaxDbConnections);
-            if (most == int.MaxValue)
+                max = Math.Min(max, settings.MaxDbConnections);
+            if (max == int.MaxValue)
                 return null;
-            sum += most;
+            sum += max;
         }
 
         return (int)Math.Min(sum, int.MaxValue);
     }
 
-    private void Join(HostGroup other, Dictionary<Target, HostGroup> byTarget)
+    private void Merge(HostGroup other, Dictionary<Target, HostGroup> byTarget)
     {
         foreach (var target in other._targets)
             byTarget[target] = this;

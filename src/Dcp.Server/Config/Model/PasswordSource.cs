@@ -6,7 +6,7 @@ public sealed record PasswordSource
     /// <summary>The password does not expire.</summary>
     public static PasswordSource None { get; } = new();
 
-    /// <summary>The program that prints it, with its arguments (<see cref="CommandWords"/>); null: none.</summary>
+    /// <summary>The program that prints it, with its arguments (<see cref="CommandTemplate"/>); null: none.</summary>
     public string? Command { get; init; }
 
     /// <summary>The file that holds it; <c>%u</c> stands for the user. Null: none.</summary>
@@ -16,7 +16,7 @@ public sealed record PasswordSource
     public TimeSpan Lifetime { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Time limit for the program.</summary>
-    public TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     public bool IsSet => Command is not null || File is not null;
 }

@@ -4,7 +4,7 @@ namespace Dcp.Server.Config;
 public sealed record PeerConfig
 {
     /// <summary>Largest id that fits the two bytes of a cancel key.</summary>
-    public const int LargestId = 16_383;
+    public const int MaxId = 16_383;
 
     public required int Id { get; init; }
 

@@ -29,27 +29,27 @@ public sealed record ReadsConfig
     public static readonly ReadsConfig None = new();
 
     /// <summary>Default of max_lag while reads go to standbys.</summary>
-    private static readonly TimeSpan s_mostOfReads = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_defaultMaxLag = TimeSpan.FromSeconds(1);
 
     public ReadsMode Mode { get; init; }
 
     /// <summary>The entry says <c>reads=off</c>, which suggests that some of its hosts are standbys.</summary>
-    public bool IsSwitchedOff { get; init; }
+    public bool IsExplicitlyOff { get; init; }
 
     /// <summary>Null if the entry does not say: strong, or session for CockroachDB's follower reads.</summary>
     public ReadsConsistency? Consistency { get; init; }
 
     /// <summary>Time for which a read waits for a standby to catch up, before it runs on the primary.</summary>
-    public TimeSpan Wait { get; init; } = TimeSpan.FromMilliseconds(20);
+    public TimeSpan CatchUpTimeout { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The value of max_lag that applies.</summary>
-    public TimeSpan MostLag => MaxLag ?? s_mostOfReads;
+    public TimeSpan EffectiveMaxLag => MaxLag ?? s_defaultMaxLag;
 
     /// <summary>
     /// Number of a pool's servers on the primary that may serve reads while no standby is available; null for half of
     /// them.
     /// </summary>
-    public int? OnPrimary { get; init; }
+    public int? MaxOnPrimary { get; init; }
 
     /// <summary>Volatile functions that a standby may run.</summary>
     public NameList ReadFunctions { get; init; } = NameList.Empty;
@@ -61,11 +61,11 @@ public sealed record ReadsConfig
     public TimeSpan? MaxLag { get; init; }
 
     /// <summary>Time between two measurements of the standbys' positions.</summary>
-    public TimeSpan LagInter { get; init; } = TimeSpan.FromMilliseconds(100);
+    public TimeSpan LagInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Settings for measuring the lag of standbys; null if it is not measured.</summary>
     public LagConfig? Lag =>
         MaxLag is null && Mode == ReadsMode.Off
             ? null
-            : new LagConfig(MostLag, LagInter, Mode == ReadsMode.Off ? null : Wait);
+            : new LagConfig(EffectiveMaxLag, LagInterval, Mode == ReadsMode.Off ? null : CatchUpTimeout);
 }

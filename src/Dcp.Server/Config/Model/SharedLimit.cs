@@ -11,7 +11,7 @@ public readonly record struct SharedLimit(int Total, int Guaranteed)
     /// Calculates the guaranteed part: a percentage of an equal share (cluster_guaranteed), but at least one
     /// connection. All nodes in the file count, whether they run or not.
     /// </summary>
-    public static SharedLimit Of(int total, DcpConfig config)
+    public static SharedLimit From(int total, DcpConfig config)
     {
         var nodes = Math.Max(1, config.ClusterSize);
         if (total == 0)

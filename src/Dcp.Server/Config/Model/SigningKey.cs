@@ -6,8 +6,8 @@ namespace Dcp.Server.Config;
 public sealed class SigningKey : IEquatable<SigningKey>
 {
     /// <summary>Number of digits: at least as many bits as the hash, at most one block of it.</summary>
-    private const int Shortest = 64,
-        Longest = 128;
+    private const int MinDigits = 64,
+        MaxDigits = 128;
 
     private readonly byte[] _bytes;
 
@@ -24,10 +24,10 @@ public sealed class SigningKey : IEquatable<SigningKey>
     /// <summary>Null: the file cannot be read, or holds no key.</summary>
     public static SigningKey? Read(string file)
     {
-        if (Ini.TextFile.Read(file, Longest + 2, out _, out _) is not { } text)
+        if (Ini.TextFile.Read(file, MaxDigits + 2, out _, out _) is not { } text)
             return null;
         text = text.Trim();
-        return text.Length is >= Shortest and <= Longest && text.Length % 2 == 0 && text.All(char.IsAsciiHexDigit)
+        return text.Length is >= MinDigits and <= MaxDigits && text.Length % 2 == 0 && text.All(char.IsAsciiHexDigit)
             ? new SigningKey(file, Convert.FromHexString(text))
             : null;
     }

@@ -10,10 +10,10 @@ namespace Dcp.Server.Config;
 public sealed record Target(string Host, int Port)
 {
     /// <summary>Longest path of a Unix socket, in bytes. sun_path holds 108 with its terminator.</summary>
-    public const int LongestSocketPath = 107;
+    public const int MaxSocketPathLength = 107;
 
     /// <summary>A Unix socket that is named by its path (or <c>@name</c>) instead of directory and port.</summary>
-    public static Target AtPath(string path) => new(path, 0);
+    public static Target FromSocketPath(string path) => new(path, 0);
 
     public bool IsUnix => Host.StartsWith('/') || IsAbstract;
 
@@ -22,7 +22,7 @@ public sealed record Target(string Host, int Port)
     /// <summary>
     /// The path of the Unix socket. For an abstract one, the leading <c>@</c> stands for the zero byte.
     /// </summary>
-    public string SocketPath => Port == 0 ? Host : SocketPathOf(Host, Port);
+    public string SocketPath => Port == 0 ? Host : GetSocketPath(Host, Port);
 
     /// <summary>The endpoint of the Unix socket; null for a name or an address.</summary>
     internal UnixDomainSocketEndPoint? SocketEndPoint =>
@@ -34,8 +34,8 @@ public sealed record Target(string Host, int Port)
         : $"{Host}:{Port}";
 
     /// <summary>The path that PostgreSQL and its poolers use for the socket of a port in a directory.</summary>
-    public static string SocketPathOf(string directory, int port) => $"{directory}/.s.PGSQL.{port}";
+    public static string GetSocketPath(string directory, int port) => $"{directory}/.s.PGSQL.{port}";
 
-    internal static bool SocketPathTooLong(string directory, int port) =>
-        Encoding.UTF8.GetByteCount(SocketPathOf(directory, port)) > LongestSocketPath;
+    internal static bool IsSocketPathTooLong(string directory, int port) =>
+        Encoding.UTF8.GetByteCount(GetSocketPath(directory, port)) > MaxSocketPathLength;
 }

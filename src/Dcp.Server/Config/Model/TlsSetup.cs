@@ -20,23 +20,23 @@ internal static class TlsSetup
     /// </summary>
     internal static TlsServer? LoadForClients(PoolerSettings settings, List<string> problems)
     {
-        var authorities = Given(settings.ClientTlsCaFile);
-        List<string> wrong = [];
-        var suites = TlsChoice.Suites(settings.ClientTlsCiphers, settings.ClientTls13Ciphers, wrong);
+        var authorities = NullIfEmpty(settings.ClientTlsCaFile);
+        List<string> errors = [];
+        var suites = TlsSettingsParser.ParseSuites(settings.ClientTlsCiphers, settings.ClientTls13Ciphers, errors);
         var loaded = new TlsFiles
         {
             Certificate = settings.ClientTlsCertFile,
-            Key = Given(settings.ClientTlsKeyFile),
+            Key = NullIfEmpty(settings.ClientTlsKeyFile),
             Authorities = authorities,
-            Protocols = TlsChoice.Protocols(settings.ClientTlsProtocols),
+            Protocols = TlsSettingsParser.ParseProtocols(settings.ClientTlsProtocols),
             Suites = suites,
-            Curves = TlsChoice.Curves(settings.ClientTlsEcdhCurve),
-            Dh = TlsChoice.Dh(settings.ClientTlsDheParams) ?? TlsDh.Automatic,
-            SecurityLevel = TlsChoice.SecurityLevel(settings.ClientTlsCiphers),
-            SealsRecords = SealsRecords(settings.TlsRecords),
+            Curves = TlsSettingsParser.ParseCurves(settings.ClientTlsEcdhCurve),
+            Dh = TlsSettingsParser.ParseDh(settings.ClientTlsDheParams) ?? TlsDh.Automatic,
+            SecurityLevel = TlsSettingsParser.ParseSecurityLevel(settings.ClientTlsCiphers),
+            UsesBuiltinRecords = EncryptsRecords(settings.TlsRecords),
             Protocol = Protocol,
-        }.LoadServer(settings.ClientTlsSslMode >= SslMode.VerifyCa, askClientCertificate: authorities is not null);
-        return Checked(loaded, wrong, problems);
+        }.LoadServer(settings.ClientTlsSslMode >= SslMode.VerifyCa, requestClientCertificate: authorities is not null);
+        return GetValueOrReport(loaded, errors, problems);
     }
 
     /// <summary>
@@ -44,43 +44,43 @@ internal static class TlsSetup
     /// </summary>
     internal static TlsClient? LoadForServers(PoolerSettings settings, List<string> problems)
     {
-        var byUser = UserFile.IsOne(settings.ServerTlsCertFile);
-        List<string> wrong = [];
-        var suites = TlsChoice.Suites(settings.ServerTlsCiphers, settings.ServerTls13Ciphers, wrong);
+        var isPerUser = UserFile.IsPerUser(settings.ServerTlsCertFile);
+        List<string> errors = [];
+        var suites = TlsSettingsParser.ParseSuites(settings.ServerTlsCiphers, settings.ServerTls13Ciphers, errors);
         var loaded = new TlsFiles
         {
-            Certificate = byUser ? null : Given(settings.ServerTlsCertFile),
-            Key = byUser ? null : Given(settings.ServerTlsKeyFile),
-            Authorities = Given(settings.ServerTlsCaFile),
-            Protocols = TlsChoice.Protocols(settings.ServerTlsProtocols),
+            Certificate = isPerUser ? null : NullIfEmpty(settings.ServerTlsCertFile),
+            Key = isPerUser ? null : NullIfEmpty(settings.ServerTlsKeyFile),
+            Authorities = NullIfEmpty(settings.ServerTlsCaFile),
+            Protocols = TlsSettingsParser.ParseProtocols(settings.ServerTlsProtocols),
             Suites = suites,
-            SecurityLevel = TlsChoice.SecurityLevel(settings.ServerTlsCiphers),
-            SealsRecords = SealsRecords(settings.TlsRecords),
+            SecurityLevel = TlsSettingsParser.ParseSecurityLevel(settings.ServerTlsCiphers),
+            UsesBuiltinRecords = EncryptsRecords(settings.TlsRecords),
         }.LoadClient(
             settings.ServerTlsSslMode switch
             {
-                SslMode.VerifyFull => TlsCheck.AuthorityAndName,
-                SslMode.VerifyCa => TlsCheck.Authority,
-                _ => TlsCheck.None,
+                SslMode.VerifyFull => TlsVerifyMode.AuthorityAndName,
+                SslMode.VerifyCa => TlsVerifyMode.Authority,
+                _ => TlsVerifyMode.None,
             }
         );
-        return Checked(loaded, wrong, problems);
+        return GetValueOrReport(loaded, errors, problems);
     }
 
     /// <summary>
     /// dcp encrypts the records itself. Not on hosts that only allow validated cryptography, unless it is configured,
     /// because dcp derives the keys.
     /// </summary>
-    private static bool SealsRecords(TlsRecordsBy who) =>
-        who == TlsRecordsBy.Dcp || (who == TlsRecordsBy.Auto && !FipsMode.IsOn);
+    private static bool EncryptsRecords(TlsRecordsMode mode) =>
+        mode == TlsRecordsMode.Dcp || (mode == TlsRecordsMode.Auto && !FipsMode.IsOn);
 
-    internal static string? Given(string path) => path.Length > 0 ? path : null;
+    internal static string? NullIfEmpty(string path) => path.Length > 0 ? path : null;
 
-    private static T? Checked<T>(TlsLoaded<T> loaded, List<string> wrong, List<string> problems)
+    private static T? GetValueOrReport<T>(TlsLoadResult<T> loaded, List<string> errors, List<string> problems)
         where T : class
     {
-        wrong.AddRange(loaded.Problems);
-        problems.AddRange(wrong);
-        return wrong.Count == 0 ? loaded.Value : null;
+        errors.AddRange(loaded.Problems);
+        problems.AddRange(errors);
+        return errors.Count == 0 ? loaded.Value : null;
     }
 }

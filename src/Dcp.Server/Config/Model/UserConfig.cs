@@ -8,5 +8,5 @@ public sealed record UserConfig
     public Position At { get; init; }
 
     /// <summary>The settings for this user's pools and clients.</summary>
-    public OwnSettings Own { get; init; } = OwnSettings.None;
+    public EntryOverrides Overrides { get; init; } = EntryOverrides.None;
 }

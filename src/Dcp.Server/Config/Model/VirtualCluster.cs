@@ -10,7 +10,7 @@ internal static class VirtualCluster
     /// <summary>The name of the option, and of the setting that StartupOptions makes from it.</summary>
     public const string Option = "cluster";
 
-    public const int LongestName = 100;
+    public const int MaxNameLength = 100;
 
     private const string Prefix = "cluster:";
 
@@ -18,18 +18,18 @@ internal static class VirtualCluster
     /// The name of the entry for a requested database: <c>NAME.database</c> for <c>cluster:NAME/database</c>, if this
     /// is one of its clusters. Other names stay as they are.
     /// </summary>
-    public static string KnownName(DcpConfig config, string asked)
+    public static string NormalizeName(DcpConfig config, string requested)
     {
-        if (!asked.StartsWith(Prefix, StringComparison.Ordinal) || config.Databases.ContainsKey(asked))
-            return asked;
-        var slash = asked.IndexOf('/', StringComparison.Ordinal);
+        if (!requested.StartsWith(Prefix, StringComparison.Ordinal) || config.Databases.ContainsKey(requested))
+            return requested;
+        var slash = requested.IndexOf('/', StringComparison.Ordinal);
         if (slash < 0)
-            return asked;
-        var name = NameOf(asked[Prefix.Length..slash], asked[(slash + 1)..]);
-        return Find(config, name) is null ? asked : name;
+            return requested;
+        var name = FormatName(requested[Prefix.Length..slash], requested[(slash + 1)..]);
+        return Find(config, name) is null ? requested : name;
     }
 
-    public static string NameOf(string cluster, string database) => $"{cluster}.{database}";
+    public static string FormatName(string cluster, string database) => $"{cluster}.{database}";
 
     /// <summary>The entry for such a name. Null if there is none, or if clients may not choose its clusters.</summary>
     public static DatabaseConfig? Find(DcpConfig config, string name)
@@ -41,18 +41,18 @@ internal static class VirtualCluster
         var entry =
             rest == DcpConfig.ConsoleDatabase
                 ? null
-                : config.Databases.GetValueOrDefault(rest) ?? config.FindShared(rest);
+                : config.Databases.GetValueOrDefault(rest) ?? config.FindByWildcard(rest);
         if (entry is null || !Allows(entry, cluster))
             return null;
-        return entry.For(name) with { Cluster = cluster, DbNameAsWritten = entry.DbName };
+        return entry.ForDatabase(name) with { Cluster = cluster, DbNameAsWritten = entry.DbName };
     }
 
     /// <summary>The name is copied unchanged to the servers' options, so it must not contain anything else.</summary>
-    public static bool IsName(string cluster) =>
-        cluster.Length is > 0 and <= LongestName
+    public static bool IsValidName(string cluster) =>
+        cluster.Length is > 0 and <= MaxNameLength
         && cluster.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
         && !cluster.StartsWith('-');
 
     private static bool Allows(DatabaseConfig entry, string cluster) =>
-        IsName(cluster) && (entry.VirtualClusters.Contains("*") || entry.VirtualClusters.Contains(cluster));
+        IsValidName(cluster) && (entry.VirtualClusters.Contains("*") || entry.VirtualClusters.Contains(cluster));
 }

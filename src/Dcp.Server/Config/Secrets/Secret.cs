@@ -20,10 +20,10 @@ public sealed class Secret : IEquatable<Secret>
     public Secret(string text)
     {
         Text = text;
-        Kind = KindOf(text);
+        Kind = GetKind(text);
     }
 
-    public SecretKind Kind { get; }
+    public StoredSecretKind Kind { get; }
 
     /// <summary>The stored text, including its prefix.</summary>
     public string Text { get; }
@@ -37,7 +37,8 @@ public sealed class Secret : IEquatable<Secret>
     /// <summary>
     /// The secret begins like a SCRAM secret but is not valid, and therefore counts as a plain password.
     /// </summary>
-    internal bool LooksBroken => Kind == SecretKind.Plain && Text.StartsWith(ScramPrefix, StringComparison.Ordinal);
+    internal bool IsMalformedScram =>
+        Kind == StoredSecretKind.Plain && Text.StartsWith(ScramPrefix, StringComparison.Ordinal);
 
     public bool Equals(Secret? other) => other is not null && other.Text == Text;
 
@@ -47,15 +48,15 @@ public sealed class Secret : IEquatable<Secret>
 
     public override string ToString() => $"{Kind} (hidden)";
 
-    private static SecretKind KindOf(string text)
+    private static StoredSecretKind GetKind(string text)
     {
         if (
             text.Length == 35
             && text.StartsWith("md5", StringComparison.Ordinal)
             && !text.AsSpan(3).ContainsAnyExcept(HexDigits)
         )
-            return SecretKind.Md5;
-        return IsScram(text) ? SecretKind.ScramSha256 : SecretKind.Plain;
+            return StoredSecretKind.Md5;
+        return IsScram(text) ? StoredSecretKind.ScramSha256 : StoredSecretKind.Plain;
     }
 
     private static bool IsScram(ReadOnlySpan<char> text)
@@ -64,18 +65,18 @@ public sealed class Secret : IEquatable<Secret>
             return false;
         text = text[ScramPrefix.Length..];
         var dollar = text.IndexOf('$');
-        if (dollar < 0 || !Halves(text[..dollar], out var iterations, out var salt))
+        if (dollar < 0 || !TrySplit(text[..dollar], out var iterations, out var salt))
             return false;
-        if (!Halves(text[(dollar + 1)..], out var storedKey, out var serverKey))
+        if (!TrySplit(text[(dollar + 1)..], out var storedKey, out var serverKey))
             return false;
         return int.TryParse(iterations, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             && count > 0
-            && Decoded(salt) > 0
-            && Decoded(storedKey) == KeyBytes
-            && Decoded(serverKey) == KeyBytes;
+            && GetDecodedLength(salt) > 0
+            && GetDecodedLength(storedKey) == KeyBytes
+            && GetDecodedLength(serverKey) == KeyBytes;
     }
 
-    private static bool Halves(ReadOnlySpan<char> text, out ReadOnlySpan<char> left, out ReadOnlySpan<char> right)
+    private static bool TrySplit(ReadOnlySpan<char> text, out ReadOnlySpan<char> left, out ReadOnlySpan<char> right)
     {
         var colon = text.IndexOf(':');
         left = colon < 0 ? text : text[..colon];
@@ -83,5 +84,6 @@ public sealed class Secret : IEquatable<Secret>
         return colon >= 0;
     }
 
-    private static int Decoded(ReadOnlySpan<char> base64) => Base64.IsValid(base64, out var length) ? length : -1;
+    private static int GetDecodedLength(ReadOnlySpan<char> base64) =>
+        Base64.IsValid(base64, out var length) ? length : -1;
 }

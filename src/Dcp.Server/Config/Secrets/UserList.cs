@@ -10,10 +10,10 @@ namespace Dcp.Server.Config.Secrets;
 public sealed class UserList
 {
     /// <summary>Longest user name in bytes, as in PgBouncer.</summary>
-    public const int LongestName = 127;
+    public const int MaxNameLength = 127;
 
     /// <summary>Longest usable secret in bytes, as in PgBouncer.</summary>
-    public const int LongestSecret = 65_530;
+    public const int MaxSecretLength = 65_530;
 
     private const string ScramForm = "SCRAM-SHA-256$iterations:salt$storedkey:serverkey";
 
@@ -22,7 +22,7 @@ public sealed class UserList
     private UserList(Dictionary<string, Secret> secrets)
     {
         _secrets = secrets;
-        IsMostlyScram = secrets.Values.Count(secret => secret.Kind == SecretKind.ScramSha256) * 2 > secrets.Count;
+        IsMostlyScram = secrets.Values.Count(secret => secret.Kind == StoredSecretKind.ScramSha256) * 2 > secrets.Count;
     }
 
     public static UserList Empty { get; } = new([]);
@@ -39,36 +39,41 @@ public sealed class UserList
 
     public bool Contains(string user) => _secrets.ContainsKey(user);
 
-    internal static UserList Of(string user, string secret) =>
+    internal static UserList Create(string user, string secret) =>
         new(new(StringComparer.Ordinal) { [user] = new(secret) });
 
     /// <summary>This list, and the users of the other one that are not in it.</summary>
-    internal UserList Or(UserList other) =>
+    internal UserList Union(UserList other) =>
         other.Count == 0
             ? this
             : new(_secrets.UnionBy(other._secrets, user => user.Key).ToDictionary(StringComparer.Ordinal));
 
     /// <summary>
-    /// The list, or null if the file cannot be read. That is reported at <paramref name="askedAt"/>, unless one of its
-    /// lines is the reason.
+    /// The list, or null if the file cannot be read. That is reported at <paramref name="referencedAt"/>, unless one of
+    /// its lines is the reason.
     /// </summary>
-    internal static UserList? Read(string path, ProblemList problems, Position askedAt, ProblemSeverity whenUnreadable)
+    internal static UserList? Read(
+        string path,
+        ProblemList problems,
+        Position referencedAt,
+        ProblemSeverity unreadableSeverity
+    )
     {
-        HashSet<int> broken = [];
-        if (TextFile.Read(path, TextFile.LongestUserList, out var at, out var wrong, broken) is { } text)
-            return Parse(text, path, problems, broken);
+        HashSet<int> invalidLines = [];
+        if (TextFile.Read(path, TextFile.MaxUserListSize, out var at, out var error, invalidLines) is { } text)
+            return Parse(text, path, problems, invalidLines);
         if (at.Line == 0)
-            (at, wrong) = (
-                askedAt,
-                $"auth_file {path}: {wrong}{(Path.IsPathRooted(path) ? "" : $" (relative to {Directory.GetCurrentDirectory()})")}"
+            (at, error) = (
+                referencedAt,
+                $"auth_file {path}: {error}{(Path.IsPathRooted(path) ? "" : $" (relative to {Directory.GetCurrentDirectory()})")}"
             );
-        problems.Add(whenUnreadable, at, wrong);
+        problems.Add(unreadableSeverity, at, error);
         return null;
     }
 
     /// <summary>Reads the text of an auth_file. Invalid lines are reported and ignored.</summary>
-    /// <param name="broken">The numbers of lines that had invalid UTF-8; null for none.</param>
-    public static UserList Parse(string text, string file, ProblemList problems, IReadOnlySet<int>? broken = null)
+    /// <param name="invalidLines">The numbers of lines that had invalid UTF-8; null for none.</param>
+    public static UserList Parse(string text, string file, ProblemList problems, IReadOnlySet<int>? invalidLines = null)
     {
         Dictionary<string, Secret> secrets = new(StringComparer.Ordinal);
         var number = 0;
@@ -79,10 +84,10 @@ public sealed class UserList
             var line = span[range].Trim(IniReader.Blanks);
             if (line.IsEmpty || line[0] == ';')
                 continue;
-            if (broken?.Contains(number) == true)
+            if (invalidLines?.Contains(number) == true)
                 problems.Fault(at, TextFile.NotUtf8);
-            else if (ParseLine(line, out var user, out var secret) is { } wrong)
-                problems.Fault(at, wrong);
+            else if (ParseLine(line, out var user, out var secret) is { } error)
+                problems.Fault(at, error);
             else
                 Add(secrets, user, secret, at, problems);
         }
@@ -97,7 +102,7 @@ public sealed class UserList
         ProblemList problems
     )
     {
-        if (secret.LooksBroken)
+        if (secret.IsMalformedScram)
             problems.Warning(
                 at,
                 $"the password of user \"{user}\" is not a valid SCRAM secret ({ScramForm}) and is treated as plain "
@@ -126,10 +131,10 @@ public sealed class UserList
             return $"the password of user \"{user}\" has no closing double quote";
         if (user.Length == 0)
             return "the user name is empty";
-        if (Encoding.UTF8.GetByteCount(user) > LongestName)
-            return $"the user name is longer than {LongestName} bytes";
-        if (Encoding.UTF8.GetByteCount(text) > LongestSecret)
-            return $"the password of user \"{user}\" is longer than {LongestSecret} bytes";
+        if (Encoding.UTF8.GetByteCount(user) > MaxNameLength)
+            return $"the user name is longer than {MaxNameLength} bytes";
+        if (Encoding.UTF8.GetByteCount(text) > MaxSecretLength)
+            return $"the password of user \"{user}\" is longer than {MaxSecretLength} bytes";
         secret = new Secret(text);
         return null;
     }

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -54,28 +54,28 @@ internal static class AccessSettings
     [
         new TypedSetting<AuthType>(
             "auth_type = md5",
-            Kinds.AuthType,
+            ValueKinds.AuthType,
             s => s.AuthType,
             (s, v) => s with { AuthType = v },
             "Client authentication method. See docs/authentication.md."
         ),
         new TypedSetting<string?>(
             "auth_file",
-            Kinds.File,
+            ValueKinds.File,
             s => s.AuthFile,
             (s, v) => s with { AuthFile = v },
             "File of user names and passwords or hashes."
         ),
         new TypedSetting<string?>(
             "auth_hba_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.AuthHbaFile,
             (s, v) => s with { AuthHbaFile = v ?? "" },
             "HBA file for `auth_type = hba`."
         ),
         new TypedSetting<string?>(
             "auth_ident_file",
-            Kinds.File,
+            ValueKinds.File,
             s => s.AuthIdentFile,
             (s, v) => s with { AuthIdentFile = v },
             "User name maps for the HBA file."
@@ -107,35 +107,35 @@ internal static class AccessSettings
         ),
         new TypedSetting<string?>(
             $"auth_query = {DefaultAuthQuery}",
-            Kinds.Query,
+            ValueKinds.Query,
             s => s.AuthQuery,
             (s, v) => s with { AuthQuery = v ?? "" },
             "Query that returns the name and password hash of user $1."
         ),
         new TypedSetting<string?>(
             "krb_server_keyfile =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.KrbServerKeyFile,
             (s, v) => s with { KrbServerKeyFile = v ?? "" },
             "Kerberos keytab for `gss` rules. Default: the system keytab. See docs/kerberos.md."
         ),
         new TypedSetting<NameList>(
             "admin_users =",
-            Kinds.Names,
+            ValueKinds.Names,
             s => s.AdminUsers,
             (s, v) => s with { AdminUsers = v },
             "Users allowed to run all admin console commands."
         ),
         new TypedSetting<NameList>(
             "stats_users =",
-            Kinds.Names,
+            ValueKinds.Names,
             s => s.StatsUsers,
             (s, v) => s with { StatsUsers = v },
             "Users with read-only console access."
         ),
         new TypedSetting<TimeSpan>(
             "stats_period = 60",
-            Kinds.WholeSeconds,
+            ValueKinds.WholeSeconds,
             s => s.StatsPeriod,
             (s, v) => s with { StatsPeriod = v },
             "Interval for updating and logging averages."

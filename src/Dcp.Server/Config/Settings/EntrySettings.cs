@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -7,13 +7,13 @@ public sealed partial record PoolerSettings
     public int RetryTransactions { get; init; }
 
     /// <summary>Requests that a draining CockroachDB node has not begun run on another node.</summary>
-    public bool RunsDrained { get; init; }
+    public bool RetriesDrained { get; init; }
 
     /// <summary>Requests that a server has not begun, because it had ended while idle, run on another one.</summary>
-    public bool RunsUnbegun { get; init; } = true;
+    public bool RetriesUnstarted { get; init; } = true;
 
     /// <summary>If a client's own server has to be closed, the client's whole session moves to another one.</summary>
-    public bool MovesSessions { get; init; }
+    public bool MigratesSessions { get; init; }
 
     public QualityOfService QualityOfService { get; init; }
 
@@ -21,7 +21,7 @@ public sealed partial record PoolerSettings
     public int ServerLifetimeJitter { get; init; }
 
     /// <summary>A request that has failed, or was not begun by a node that drains, may run again.</summary>
-    public bool RunsAgain => RetrySerialization > 0 || RetryTransactions > 0 || RunsDrained;
+    public bool HasRetries => RetrySerialization > 0 || RetryTransactions > 0 || RetriesDrained;
 }
 
 /// <summary>The priority of queries in dcp's queues, and on overloaded CockroachDB nodes.</summary>
@@ -42,28 +42,28 @@ internal static class EntrySettings
     [
         new TypedSetting<int>(
             "retry_transactions = 0",
-            Kinds.Retries,
+            ValueKinds.Retries,
             s => s.RetryTransactions,
             (s, v) => s with { RetryTransactions = v },
             "Maximum retries of a transaction after a serialization failure (40001). Default: 0. See docs/retries.md."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "retry_drained",
-            s => s.RunsDrained,
-            (s, v) => s with { RunsDrained = v, RunsUnbegun = v },
+            s => s.RetriesDrained,
+            (s, v) => s with { RetriesDrained = v, RetriesUnstarted = v },
             "Retries requests that a draining CockroachDB node never started. Default: 1 with flavor=cockroachdb. On "
                 + "any database, 0 also disables retries after an idle server connection is lost. See docs/retries.md."
         ).PerDatabase(),
         new SwitchSetting(
             "move_sessions",
-            s => s.MovesSessions,
-            (s, v) => s with { MovesSessions = v },
+            s => s.MigratesSessions,
+            (s, v) => s with { MigratesSessions = v },
             "Migrates pinned sessions away from a draining or overfull node. Default: 1 with flavor=cockroachdb. See "
                 + "docs/cockroachdb.md."
         ).PerDatabase(),
         new TypedSetting<QualityOfService>(
             "quality_of_service",
-            Kinds.QualityOfService,
+            ValueKinds.QualityOfService,
             s => s.QualityOfService,
             (s, v) => s with { QualityOfService = v },
             "`background` clients queue last at shared limits and under overload. CockroachDB also applies all three "

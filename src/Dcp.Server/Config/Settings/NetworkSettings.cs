@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -13,7 +13,7 @@ public sealed partial record PoolerSettings
     public string? ClientTls13Ciphers { get; init; }
     public string ClientTlsEcdhCurve { get; init; } = "";
     public string ClientTlsDheParams { get; init; } = "";
-    public TlsRecordsBy TlsRecords { get; init; }
+    public TlsRecordsMode TlsRecords { get; init; }
     public SslMode ServerTlsSslMode { get; init; }
     public SslNegotiation ServerTlsSslNegotiation { get; init; }
     public string ServerTlsCaFile { get; init; } = "";
@@ -59,7 +59,7 @@ public enum SslNegotiation
 /// <summary>
 /// The code that encrypts the records of TLS 1.3 (<c>tls_records</c>). OpenSSL always does the handshake.
 /// </summary>
-public enum TlsRecordsBy
+public enum TlsRecordsMode
 {
     /// <summary>dcp, but OpenSSL on hosts in FIPS mode.</summary>
     Auto,
@@ -76,14 +76,14 @@ internal static class NetworkSettings
     /// <summary>As OpenBSD's libtls reads them for PgBouncer; kept as written.</summary>
     private static readonly ParsedKind<NameList> Protocols = new(
         "a comma-separated list of tlsv1.0, tlsv1.1, tlsv1.2, tlsv1.3, all, secure, legacy; a leading ! excludes one",
-        text => TlsChoice.TryProtocols(text, out _) ? new NameList(text) : null
+        text => TlsSettingsParser.TryParseProtocols(text, out _) ? new NameList(text) : null
     );
 
     public static IEnumerable<Setting> All { get; } =
     [
         new TypedSetting<SslMode>(
             "client_tls_sslmode = disable",
-            Kinds.SslMode,
+            ValueKinds.SslMode,
             s => s.ClientTlsSslMode,
             (s, v) => s with { ClientTlsSslMode = v },
             "TLS mode for clients. allow and prefer make TLS optional. verify-ca and verify-full also require a client "
@@ -91,21 +91,21 @@ internal static class NetworkSettings
         ),
         new TypedSetting<string?>(
             "client_tls_key_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ClientTlsKeyFile,
             (s, v) => s with { ClientTlsKeyFile = v ?? "" },
             "dcp's private key (PEM)."
         ),
         new TypedSetting<string?>(
             "client_tls_cert_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ClientTlsCertFile,
             (s, v) => s with { ClientTlsCertFile = v ?? "" },
             "dcp's certificate (PEM)."
         ),
         new TypedSetting<string?>(
             "client_tls_ca_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ClientTlsCaFile,
             (s, v) => s with { ClientTlsCaFile = v ?? "" },
             "CA certificates for verifying clients."
@@ -119,35 +119,35 @@ internal static class NetworkSettings
         ),
         new TypedSetting<string?>(
             "client_tls_ciphers = default",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.ClientTlsCiphers,
             (s, v) => s with { ClientTlsCiphers = v ?? "" },
             "Client ciphers for TLS 1.2 and earlier."
         ),
         new TypedSetting<string?>(
             "client_tls13_ciphers",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.ClientTls13Ciphers,
             (s, v) => s with { ClientTls13Ciphers = v },
             "Client ciphers for TLS 1.3."
         ),
         new TypedSetting<string?>(
             "client_tls_ecdhcurve = auto",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.ClientTlsEcdhCurve,
             (s, v) => s with { ClientTlsEcdhCurve = v ?? "" },
             "Colon-separated OpenSSL curve names for ECDH with clients."
         ),
         new TypedSetting<string?>(
             "client_tls_dheparams = auto",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.ClientTlsDheParams,
             (s, v) => s with { ClientTlsDheParams = v ?? "" },
             "DHE parameters for clients using TLS 1.2 or earlier: `none`, `auto` or `legacy` (1024 bits)."
         ),
-        new TypedSetting<TlsRecordsBy>(
+        new TypedSetting<TlsRecordsMode>(
             "tls_records = auto",
-            Kinds.TlsRecords,
+            ValueKinds.TlsRecords,
             s => s.TlsRecords,
             (s, v) => s with { TlsRecords = v },
             "Implementation that encrypts TLS 1.3 records. Use `openssl` if an audit requires it. It needs more "
@@ -156,35 +156,35 @@ internal static class NetworkSettings
         ),
         new TypedSetting<SslMode>(
             "server_tls_sslmode = prefer",
-            Kinds.SslMode,
+            ValueKinds.SslMode,
             s => s.ServerTlsSslMode,
             (s, v) => s with { ServerTlsSslMode = v },
             "TLS mode for server connections, as in libpq. Only verify-ca and verify-full verify the certificate."
         ),
         new TypedSetting<SslNegotiation>(
             "server_tls_sslnegotiation = postgres",
-            Kinds.SslNegotiation,
+            ValueKinds.SslNegotiation,
             s => s.ServerTlsSslNegotiation,
             (s, v) => s with { ServerTlsSslNegotiation = v },
             "TLS negotiation method. `direct` saves a round trip but requires PostgreSQL 17 or later."
         ),
         new TypedSetting<string?>(
             "server_tls_ca_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ServerTlsCaFile,
             (s, v) => s with { ServerTlsCaFile = v ?? "" },
             "CA certificates for verifying the database."
         ),
         new TypedSetting<string?>(
             "server_tls_key_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ServerTlsKeyFile,
             (s, v) => s with { ServerTlsKeyFile = v ?? "" },
             "Private key for server_tls_cert_file. `%u` expands to the database user."
         ),
         new TypedSetting<string?>(
             "server_tls_cert_file =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ServerTlsCertFile,
             (s, v) => s with { ServerTlsCertFile = v ?? "" },
             "Client certificate presented to the database. `%u` expands to the database user."
@@ -198,14 +198,14 @@ internal static class NetworkSettings
         ),
         new TypedSetting<string?>(
             "server_tls_ciphers = default",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.ServerTlsCiphers,
             (s, v) => s with { ServerTlsCiphers = v ?? "" },
             "Server connection ciphers for TLS 1.2 and earlier."
         ),
         new TypedSetting<string?>(
             "server_tls13_ciphers",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.ServerTls13Ciphers,
             (s, v) => s with { ServerTls13Ciphers = v },
             "Server connection ciphers for TLS 1.3."
@@ -227,7 +227,7 @@ internal static class NetworkSettings
             s => s.PktBuf,
             (s, v) => s with { PktBuf = v },
             "Packet buffer size."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<int>(
             "max_packet_size = 2147483647",
             new SizeKind(256),
@@ -269,7 +269,7 @@ internal static class NetworkSettings
         ),
         new TypedSetting<TimeSpan>(
             "tcp_keepidle = 0",
-            Kinds.WholeSeconds,
+            ValueKinds.WholeSeconds,
             s => s.TcpKeepIdle,
             (s, v) => s with { TcpKeepIdle = v },
             "Idle time before the first keepalive. 0 uses the system default, so a dead client can hold its locks for "
@@ -277,14 +277,14 @@ internal static class NetworkSettings
         ),
         new TypedSetting<TimeSpan>(
             "tcp_keepintvl = 0",
-            Kinds.WholeSeconds,
+            ValueKinds.WholeSeconds,
             s => s.TcpKeepIntvl,
             (s, v) => s with { TcpKeepIntvl = v },
             "Interval between keepalives; 0 uses the system default."
         ),
         new TypedSetting<TimeSpan>(
             "tcp_user_timeout = 0",
-            Kinds.Milliseconds,
+            ValueKinds.Milliseconds,
             s => s.TcpUserTimeout,
             (s, v) => s with { TcpUserTimeout = v },
             "How long sent data may remain unacknowledged; 0 uses the system default."

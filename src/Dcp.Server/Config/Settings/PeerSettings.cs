@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -26,14 +26,14 @@ internal static class PeerSettings
             (s, v) => s with { PeerDnsName = v ?? "" },
             "DNS name that resolves to all dcp instances behind a load balancer, so that they can forward cancel "
                 + "requests. See docs/kubernetes.md."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<int>(
             "peer_port = 6433",
-            Kinds.Port,
+            ValueKinds.Port,
             s => s.PeerPort,
             (s, v) => s with { PeerPort = v },
             "Port on listen_addr for forwarded cancel requests. All peers must use the same port."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<SigningKey?>(
             "peer_key_file",
             new KeyFileKind(),

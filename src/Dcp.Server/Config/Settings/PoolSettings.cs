@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -10,7 +10,7 @@ public sealed partial record PoolerSettings
     public PoolMode PoolMode { get; init; }
     public int MaxClientConn { get; init; }
 
-    /// <summary>0 for unlimited, <see cref="Auto"/> for a size that steers itself.</summary>
+    /// <summary>0 for unlimited, <see cref="Auto"/> for an automatic size.</summary>
     public int DefaultPoolSize { get; init; }
 
     public int AutoPoolSizeMin { get; init; }
@@ -35,7 +35,7 @@ public sealed partial record PoolerSettings
     public bool DisablePqExec { get; init; }
     public bool ApplicationNameAddHost { get; init; }
     public int MaxPreparedStatements { get; init; }
-    public TransactionState TransactionState { get; init; } = TransactionState.Follow;
+    public SessionStateMode SessionStateMode { get; init; } = SessionStateMode.Follow;
 
     public bool PinnedOverflow { get; init; }
 
@@ -47,11 +47,11 @@ public sealed partial record PoolerSettings
     public string LoginNotifyMessage { get; init; } = "";
     public TimeSpan QueryWaitNotify { get; init; }
 
-    /// <summary>Limit of a pool's servers; 0 for unlimited. For a size that steers itself, its upper bound.</summary>
+    /// <summary>Limit of a pool's servers; 0 for unlimited. For an automatic size, its upper bound.</summary>
     public int PoolSize => DefaultPoolSize == Auto ? AutoPoolSizeMax : DefaultPoolSize;
 
     /// <summary>
-    /// The bounds of a size that steers itself; null if it is fixed. Only for shared servers, because in session
+    /// The bounds of an automatic size; null if it is fixed. Only for shared servers, because in session
     /// pooling a client keeps its server whatever the size.
     /// </summary>
     public SizeBounds? AutoSize =>
@@ -60,7 +60,7 @@ public sealed partial record PoolerSettings
             : null;
 
     /// <summary>Number of servers that a pool keeps open: never more than its size.</summary>
-    public int KeptServers => PoolSize > 0 ? Math.Min(MinPoolSize, PoolSize) : MinPoolSize;
+    public int MinServers => PoolSize > 0 ? Math.Min(MinPoolSize, PoolSize) : MinPoolSize;
 
     /// <summary>
     /// Number of further servers for clients that wait too long. Nodes that share their limits have none.
@@ -84,7 +84,7 @@ public enum PoolMode
 /// The treatment of state that a client leaves in its session, if sessions are shared (transaction and statement
 /// pooling).
 /// </summary>
-public enum TransactionState
+public enum SessionStateMode
 {
     /// <summary>
     /// The state follows the client to its next server. If that is impossible, the client keeps its server.
@@ -118,7 +118,7 @@ internal static class PoolSettings
     [
         new TypedSetting<PoolMode>(
             "pool_mode = session",
-            Kinds.PoolMode,
+            ValueKinds.PoolMode,
             s => s.PoolMode,
             (s, v) => s with { PoolMode = v },
             "When a server connection returns to the pool: when the client disconnects, after each transaction, or "
@@ -132,7 +132,7 @@ internal static class PoolSettings
         ),
         new TypedSetting<int>(
             "default_pool_size = 20",
-            Kinds.PoolSize,
+            ValueKinds.PoolSize,
             s => s.DefaultPoolSize,
             (s, v) => s with { DefaultPoolSize = v },
             "Maximum server connections per pool. 0 means unlimited; `auto` adjusts the size automatically. See "
@@ -140,14 +140,14 @@ internal static class PoolSettings
         ).PerDatabaseAndUser("pool_size"),
         new TypedSetting<int>(
             "auto_pool_size_min = 2",
-            Kinds.AutoBound,
+            ValueKinds.AutoBound,
             s => s.AutoPoolSizeMin,
             (s, v) => s with { AutoPoolSizeMin = v },
             "Minimum automatic pool size."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<int>(
             "auto_pool_size_max = 100",
-            Kinds.AutoBound,
+            ValueKinds.AutoBound,
             s => s.AutoPoolSizeMax,
             (s, v) => s with { AutoPoolSizeMax = v },
             "Maximum automatic pool size."
@@ -213,7 +213,7 @@ internal static class PoolSettings
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<LimitScope>(
             "limit_scope = node",
-            Kinds.LimitScope,
+            ValueKinds.LimitScope,
             s => s.LimitScope,
             (s, v) => s with { LimitScope = v },
             "Whether pool sizes, max_db_connections and max_host_connections apply per node or cluster-wide."
@@ -252,14 +252,14 @@ internal static class PoolSettings
         ),
         new TypedSetting<NameList>(
             "track_extra_parameters = IntervalStyle",
-            Kinds.Names,
+            ValueKinds.Names,
             s => s.TrackExtraParameters,
             (s, v) => s with { TrackExtraParameters = v },
             "Additional startup parameters to accept when ignore_startup_parameters is set."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<NameList>(
             "ignore_startup_parameters =",
-            Kinds.Names,
+            ValueKinds.Names,
             s => s.IgnoreStartupParameters,
             (s, v) => s with { IgnoreStartupParameters = v },
             "Startup parameters to ignore. If set, dcp rejects other unknown ones, as PgBouncer does."
@@ -269,7 +269,7 @@ internal static class PoolSettings
             s => s.DisablePqExec,
             (s, v) => s with { DisablePqExec = v },
             "Disables the simple query protocol."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new SwitchSetting(
             "application_name_add_host = 0",
             s => s.ApplicationNameAddHost,
@@ -283,11 +283,11 @@ internal static class PoolSettings
             "Maximum prepared statements cached per server connection; 0 disables tracking of protocol-level "
                 + "statements."
         ),
-        new TypedSetting<TransactionState>(
+        new TypedSetting<SessionStateMode>(
             "transaction_state = follow",
-            Kinds.TransactionState,
-            s => s.TransactionState,
-            (s, v) => s with { TransactionState = v },
+            ValueKinds.TransactionState,
+            s => s.SessionStateMode,
+            (s, v) => s with { SessionStateMode = v },
             "How transaction pooling handles session state. See docs/transaction-pooling.md."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
@@ -313,7 +313,7 @@ internal static class PoolSettings
         ).PerDatabase(),
         new TypedSetting<int>(
             "retry_serialization = 0",
-            Kinds.Retries,
+            ValueKinds.Retries,
             s => s.RetrySerialization,
             (s, v) => s with { RetrySerialization = v },
             "Maximum retries of a single statement after a serialization failure (40001). See docs/retries.md."
@@ -327,14 +327,14 @@ internal static class PoolSettings
         ),
         new TypedSetting<string?>(
             "login_notify_message =",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.LoginNotifyMessage,
             (s, v) => s with { LoginNotifyMessage = v ?? "" },
             "Notice sent to each client after login."
         ),
         new TypedSetting<TimeSpan>(
             "query_wait_notify = 5",
-            Kinds.WholeSeconds,
+            ValueKinds.WholeSeconds,
             s => s.QueryWaitNotify,
             (s, v) => s with { QueryWaitNotify = v },
             "How long a client waits before being notified that it is queued; 0 disables the notice."

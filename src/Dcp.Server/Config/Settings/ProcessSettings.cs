@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -99,21 +99,21 @@ internal static class ProcessSettings
             s => s.ListenAddr,
             (s, v) => s with { ListenAddr = v },
             "TCP addresses to listen on; `*` means all. If empty, dcp listens only on its Unix socket."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<int>(
             "listen_port = 6432",
-            Kinds.Port,
+            ValueKinds.Port,
             s => s.ListenPort,
             (s, v) => s with { ListenPort = v },
             "TCP port, also used in the Unix socket's name."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<int>(
             "listen_backlog = 128",
             new IntegerKind(0, 65_535),
             s => s.ListenBacklog,
             (s, v) => s with { ListenBacklog = v },
             "Length of the kernel's accept queue."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<string?>(
             "unix_socket_dir = /tmp",
             new TextKind("a directory, @name for an abstract socket, or empty for none"),
@@ -121,51 +121,51 @@ internal static class ProcessSettings
             (s, v) => s with { UnixSocketDir = v ?? "" },
             "Unix socket directory, for clients and for entries without `host`. `@name` is an abstract socket. An "
                 + "empty value disables the socket."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<int>(
             "unix_socket_mode = 0777",
             new IntegerKind(0, 0b111_111_111, "0000 to 0777, octal with a leading 0"),
             s => s.UnixSocketMode,
             (s, v) => s with { UnixSocketMode = v },
             "Permissions of the Unix socket."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<string?>(
             "unix_socket_group =",
             new TextKind("a group name"),
             s => s.UnixSocketGroup,
             (s, v) => s with { UnixSocketGroup = v ?? "" },
             "Group that owns the Unix socket."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new SwitchSetting(
             "so_reuseport = 0",
             s => s.SoReusePort,
             (s, v) => s with { SoReusePort = v },
             "Lets several processes listen on the same port."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<int>(
             "peer_id = 0",
-            new IntegerKind(0, PeerConfig.LargestId),
+            new IntegerKind(0, PeerConfig.MaxId),
             s => s.PeerId,
             (s, v) => s with { PeerId = v },
             "ID of this process in [peers]; 0 disables peering."
         ),
         new TypedSetting<string?>(
             "logfile =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.LogFile,
             (s, v) => s with { LogFile = v ?? "" },
             "Log file, opened for appending."
         ),
         new TypedSetting<LogFormat>(
             "log_format = text",
-            Kinds.LogFormat,
+            ValueKinds.LogFormat,
             s => s.LogFormat,
             (s, v) => s with { LogFormat = v },
             "`text` is PgBouncer's format; `json` writes one object per line."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<ConsoleColumns>(
             "console_columns = auto",
-            Kinds.ConsoleColumns,
+            ValueKinds.ConsoleColumns,
             s => s.ConsoleColumns,
             (s, v) => s with { ConsoleColumns = v },
             "`pgbouncer` shows only PgBouncer's console columns; `dcp` adds more. `auto` means `pgbouncer` if the "
@@ -173,50 +173,50 @@ internal static class ProcessSettings
         ),
         new TypedSetting<string?>(
             "pidfile =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.PidFile,
             (s, v) => s with { PidFile = v ?? "" },
             "File in which to write the process ID."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<string?>(
             "user",
             new TextKind("a user name"),
             s => s.User,
             (s, v) => s with { User = v },
             "Unix user to switch to when started as root."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<string?>(
             "job_name = pgbouncer",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.JobName,
             (s, v) => s with { JobName = v ?? "" },
             "Windows service name (alias: service_name)."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<string?>(
             "conffile",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ConfFile,
             (s, v) => s with { ConfFile = v },
             "Configuration file that RELOAD reads."
         ),
         new TypedSetting<string?>(
             "resolv_conf =",
-            Kinds.File,
+            ValueKinds.File,
             s => s.ResolvConf,
             (s, v) => s with { ResolvConf = v ?? "" },
             "Path of a custom resolv.conf."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new SwitchSetting("syslog = 0", s => s.Syslog, (s, v) => s with { Syslog = v }, "Also logs to syslog."),
         new TypedSetting<string?>(
             "syslog_ident = pgbouncer",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.SyslogIdent,
             (s, v) => s with { SyslogIdent = v ?? "" },
             "Program name in syslog."
         ),
         new TypedSetting<string?>(
             "syslog_facility = daemon",
-            Kinds.Text,
+            ValueKinds.Text,
             s => s.SyslogFacility,
             (s, v) => s with { SyslogFacility = v ?? "" },
             "Syslog facility: auth, authpriv, daemon, user, or local0 to local7."
@@ -243,13 +243,13 @@ internal static class ProcessSettings
             (s, v) => s with { Reactors = v },
             "Number of event loop threads. `auto` means one per four cores (at least one), leaving the rest to the "
                 + "database."
-        ).NeedsRestart(),
+        ).RequireRestart(),
         new TypedSetting<TransportChoice>(
             "transport = auto",
-            Kinds.Transport,
+            ValueKinds.Transport,
             s => s.Transport,
             (s, v) => s with { Transport = v },
             "Network I/O method. `auto` uses io_uring if the kernel allows it, otherwise sockets."
-        ).NeedsRestart(),
+        ).RequireRestart(),
     ];
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -48,20 +48,20 @@ public sealed partial record PoolerSettings
         };
 
     /// <summary>
-    /// Time limit for a connection to the database, and for the first exchange on it. An hour stands for no limit.
+    /// Time limit for a connection to the database, and for the first round trip on it. An hour stands for no limit.
     /// </summary>
     public TimeSpan ConnectTimeout =>
         ServerConnectTimeout > TimeSpan.Zero ? ServerConnectTimeout : TimeSpan.FromHours(1);
 }
 
-/// <summary>Settings of the care for servers and clients: queries in between, lifetimes and timeouts, names.</summary>
+/// <summary>Settings for reset and check queries, lifetimes, timeouts and DNS.</summary>
 internal static class TimeoutSettings
 {
     public static IEnumerable<Setting> All { get; } =
     [
         new TypedSetting<string?>(
             "server_reset_query = DISCARD ALL",
-            Kinds.Query,
+            ValueKinds.Query,
             s => s.ServerResetQuery,
             (s, v) => s with { ServerResetQuery = v ?? "" },
             "Query that resets a server connection when its client disconnects, in session pooling. An empty value "
@@ -81,7 +81,7 @@ internal static class TimeoutSettings
         ),
         new TypedSetting<string?>(
             "server_check_query = <empty>",
-            Kinds.Query,
+            ValueKinds.Query,
             s => s.ServerCheckQuery,
             (s, v) => s with { ServerCheckQuery = v ?? "" },
             "Query that checks a server connection. `<empty>` sends an empty query. A blank value disables the check."

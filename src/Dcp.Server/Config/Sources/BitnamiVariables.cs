@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -24,12 +24,12 @@ internal static class BitnamiVariables
     /// <summary>
     /// Names that the image gives no effect, or another one. Projects use PGBOUNCER_USER for their application's login.
     /// </summary>
-    private static readonly string[] s_noSettings = ["user", "conffile", "auth_user", "listen_port", "listen_addr"];
+    private static readonly string[] s_ignoredNames = ["user", "conffile", "auth_user", "listen_port", "listen_addr"];
 
     /// <summary>A shared file of variables may also have the application's DATABASE_URL, which leads to dcp.</summary>
-    internal static bool NameDatabase(EnvironmentVariables variables) =>
+    internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
         variables.HasAny(Host)
-        || (variables.HasAny(Password, Database, DsnName(0)) && !EdoburuVariables.NameDatabase(variables));
+        || (variables.HasAny(Password, Database, DsnName(0)) && !EdoburuVariables.SpecifiesDatabase(variables));
 
     /// <summary>Reads the whole configuration.</summary>
     internal static void Read(VariableEntries entries)
@@ -39,12 +39,12 @@ internal static class BitnamiVariables
             at,
             ("listen_addr", "0.0.0.0"),
             ("auth_type", "scram-sha-256"),
-            ("admin_users", UserOf(entries)),
+            ("admin_users", GetUser(entries)),
             ("ignore_startup_parameters", "extra_float_digits"),
             ("server_tls_sslmode", "disable")
         );
         ImageFiles.UseUserList(ImageFiles.BitnamiDirectory, entries, at);
-        foreach (var setting in SettingsTable.All.Select(one => one.Name).Except(s_noSettings))
+        foreach (var setting in SettingsTable.All.Select(one => one.Name).Except(s_ignoredNames))
             entries.Set(setting, entries.Read(Prefix + setting.ToUpperInvariant()));
         foreach (var (variable, setting) in s_renamed)
             entries.Set(setting, entries.Read(variable));
@@ -53,7 +53,7 @@ internal static class BitnamiVariables
         if (entries.Read(Password) is null && entries.Find("auth_file") is null && !entries.Problems.HasErrors)
         {
             if (entries.Find("auth_type")?.Value == "trust")
-                entries.AddUser(UserOf(entries), "");
+                entries.AddUser(GetUser(entries), "");
             else
                 entries.Problems.Error(
                     new Position(Password, 0),
@@ -66,7 +66,7 @@ internal static class BitnamiVariables
     internal static void ReadUsers(VariableEntries entries)
     {
         if (entries.Read(Password) is { } password)
-            entries.AddUser(UserOf(entries), password.Value);
+            entries.AddUser(GetUser(entries), password.Value);
         entries.AddUsers(entries.Read("PGBOUNCER_USERLIST"));
     }
 
@@ -87,9 +87,9 @@ internal static class BitnamiVariables
             [
                 ("host", host.Value),
                 ("port", entries.Read("POSTGRESQL_PORT")?.Value),
-                ("dbname", name == SharedEntry.Any ? null : dbName),
-                ("user", IsYes("PGBOUNCER_SET_DATABASE_USER") ? UserOf(entries) : null),
-                ("password", IsYes("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.Read(Password)?.Value : null),
+                ("dbname", name == WildcardEntry.Any ? null : dbName),
+                ("user", IsEnabled("PGBOUNCER_SET_DATABASE_USER") ? GetUser(entries) : null),
+                ("password", IsEnabled("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.Read(Password)?.Value : null),
                 ("auth_user", entries.Read("PGBOUNCER_AUTH_USER")?.Value),
                 ("connect_query", entries.Read("PGBOUNCER_CONNECT_QUERY")?.Value),
             ]
@@ -97,10 +97,10 @@ internal static class BitnamiVariables
         for (var i = 0; entries.Read(DsnName(i)) is { } line; i++)
             entries.AddLines(Sections.Databases, line);
 
-        bool IsYes(string variable) => entries.Read(variable)?.Value.ToLowerInvariant() is "yes" or "true" or "1";
+        bool IsEnabled(string variable) => entries.Read(variable)?.Value.ToLowerInvariant() is "yes" or "true" or "1";
     }
 
-    private static string UserOf(VariableEntries entries) => entries.Read("POSTGRESQL_USERNAME")?.Value ?? "postgres";
+    private static string GetUser(VariableEntries entries) => entries.Read("POSTGRESQL_USERNAME")?.Value ?? "postgres";
 
     private static string DsnName(int number) => $"{Prefix}DSN_{number}";
 }

@@ -20,7 +20,7 @@ internal sealed record ConfigSource(string? File, EnvironmentVariables? Variable
             return new(ImageFiles.Choose(file, variables), variables);
         if (file is not null)
             return new(file, variables.OverridesFiles ? variables : null);
-        return OwnVariables.NameDatabase(variables) || variables.HasAny(OwnVariables.CommonUrl)
+        return DcpVariables.SpecifiesDatabase(variables) || variables.HasAny(DcpVariables.CommonUrl)
             ? new(null, variables)
             : null;
     }

@@ -5,9 +5,9 @@ namespace Dcp.Server.Config;
 /// </summary>
 internal sealed class DatabaseUrl
 {
-    internal const string Form = "postgresql://USER:PASSWORD@HOST:PORT/DATABASE";
+    internal const string ExpectedFormat = "postgresql://USER:PASSWORD@HOST:PORT/DATABASE";
 
-    private const string Encode = "in a password, encode / as %2F, ? as %3F, @ as %40 and % as %25";
+    private const string EncodingHint = "in a password, encode / as %2F, ? as %3F, @ as %40 and % as %25";
 
     private readonly OrderedDictionary<string, string> _keys = new(StringComparer.Ordinal);
 
@@ -22,9 +22,9 @@ internal sealed class DatabaseUrl
     internal static DatabaseUrl? Parse(Variable text, ProblemList problems)
     {
         DatabaseUrl url = new();
-        if (url.Read(text.Value.Trim()) is not { } wrong)
+        if (url.Read(text.Value.Trim()) is not { } error)
             return url;
-        problems.Error(text.At, $"{wrong}; expected {Form}");
+        problems.Error(text.At, $"{error}; expected {ExpectedFormat}");
         return null;
     }
 
@@ -36,55 +36,55 @@ internal sealed class DatabaseUrl
             || scheme.Split('+')[0] is not ("postgresql" or "postgres")
         )
             return "not a PostgreSQL URL";
-        var (place, query) = Cut(rest, '?');
-        var (authority, path) = Cut(place, '/');
+        var (location, query) = SplitAt(rest, '?');
+        var (authority, path) = SplitAt(location, '/');
         var at = authority.LastIndexOf('@');
-        if (path.Contains('@') || (!place.Contains('/') && query.Contains('@')))
-            return $"the URL has an @ after its host: {Encode}";
+        if (path.Contains('@') || (!location.Contains('/') && query.Contains('@')))
+            return $"the URL has an @ after its host: {EncodingHint}";
         if (at >= 0)
         {
-            var (user, password) = Cut(authority[..at], ':');
-            Put("user", user);
-            Put("password", password);
+            var (user, password) = SplitAt(authority[..at], ':');
+            SetKey("user", user);
+            SetKey("password", password);
         }
 
         ReadHosts(authority[(at + 1)..]);
-        Put("dbname", path);
+        SetKey("dbname", path);
         foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
-            if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value] || !key.All(IsOfName))
-                return $"the URL's parameters must be NAME=VALUE pairs: {Encode}";
-            Put(key, value);
+            if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value] || !key.All(IsNameChar))
+                return $"the URL's parameters must be NAME=VALUE pairs: {EncodingHint}";
+            SetKey(key, value);
         }
 
         if (this["port"]?.Split(',').All(port => ushort.TryParse(port, out var number) && number > 0) == false)
-            return $"the URL's port is not a number from 1 to 65535: {Encode}";
+            return $"the URL's port is not a number from 1 to 65535: {EncodingHint}";
         if (_keys.Values.Any(value => value.Any(char.IsControl)))
             return "the URL contains a control character";
         return this["host"] is null ? "the URL has no host (for a Unix socket, add ?host=/run/postgresql)" : null;
 
-        static bool IsOfName(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.';
+        static bool IsNameChar(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.';
     }
 
     private void ReadHosts(string text)
     {
         (string Host, string Port)[] hosts = [.. text.Split(',').Select(SplitPort)];
-        Put("host", string.Join(',', hosts.Select(one => one.Host)));
-        if (hosts.Any(one => one.Port.Length > 0))
-            Put("port", string.Join(',', hosts.Select(one => one.Port.Length > 0 ? one.Port : "5432")));
+        SetKey("host", string.Join(',', hosts.Select(item => item.Host)));
+        if (hosts.Any(item => item.Port.Length > 0))
+            SetKey("port", string.Join(',', hosts.Select(item => item.Port.Length > 0 ? item.Port : "5432")));
 
         static (string, string) SplitPort(string host) =>
-            host is ['[', .. var inner] && Cut(inner, ']') is var (address, after)
+            host is ['[', .. var inner] && SplitAt(inner, ']') is var (address, after)
                 ? (address, after.TrimStart(':'))
-                : Cut(host, ':');
+                : SplitAt(host, ':');
     }
 
-    private void Put(string key, string encoded)
+    private void SetKey(string key, string encoded)
     {
         if (encoded.Length > 0)
             _keys[key] = Uri.UnescapeDataString(encoded);
     }
 
-    private static (string Before, string After) Cut(string text, char mark) =>
-        text.Split(mark, 2) is [var before, var after] ? (before, after) : (text, "");
+    private static (string Before, string After) SplitAt(string text, char separator) =>
+        text.Split(separator, 2) is [var before, var after] ? (before, after) : (text, "");
 }

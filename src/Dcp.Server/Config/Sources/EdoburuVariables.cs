@@ -29,21 +29,21 @@ internal static class EdoburuVariables
     /// <summary>Variables that become keys of each database's entry.</summary>
     private static readonly string[] s_keys = ["client_encoding", "pool_size", "timezone"];
 
-    internal static bool NameDatabase(EnvironmentVariables variables) =>
-        variables.HasAny(OwnVariables.CommonUrl, Urls, Host);
+    internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
+        variables.HasAny(DcpVariables.CommonUrl, Urls, Host);
 
     /// <summary>Reads the whole configuration.</summary>
     internal static void Read(VariableEntries entries)
     {
         var variables = entries.Variables;
         Position at = new("default of edoburu/pgbouncer", 0);
-        string[] signs = [Urls, Host, .. s_settings.Concat(s_keys).Select(name => name.ToUpperInvariant())];
+        string[] imageVariables = [Urls, Host, .. s_settings.Concat(s_keys).Select(name => name.ToUpperInvariant())];
 
         // DATABASE_URL alone means the same as outside a container, apart from the addresses.
-        if (variables.HasAny(signs))
+        if (variables.HasAny(imageVariables))
             entries.SetAll(at, ("listen_addr", "0.0.0.0"), ("ignore_startup_parameters", "extra_float_digits"));
         else
-            OwnVariables.SetDefaults(entries);
+            DcpVariables.SetDefaults(entries);
         entries.SetAll(at, ("listen_port", "5432"), ("admin_users", Superuser));
         ImageFiles.UseUserList(ImageFiles.EdoburuDirectory, entries, at);
 
@@ -55,11 +55,11 @@ internal static class EdoburuVariables
             ("listen", hasAddress ? null : "0.0.0.0:6432"),
         ];
         var user = entries.Read("DB_USER")?.Value ?? Superuser;
-        var texts = UrlsOf(entries);
+        var texts = ReadUrls(entries);
         UrlEntry.AddAll(texts, entries, url => [.. keys, ("auth_user", url["user"] ?? user)]);
         if (texts.Length == 0 && entries.Read(Host) is { } host)
             entries.AddDatabase(
-                entries.Read("DB_NAME")?.Value ?? SharedEntry.Any,
+                entries.Read("DB_NAME")?.Value ?? WildcardEntry.Any,
                 host.At,
                 [.. keys, ("host", host.Value), ("port", entries.Read("DB_PORT")?.Value), ("auth_user", user)]
             );
@@ -74,7 +74,7 @@ internal static class EdoburuVariables
     {
         var (user, password) = (entries.Read("DB_USER")?.Value, entries.Read("DB_PASSWORD")?.Value);
         Add(user, password);
-        foreach (var url in UrlsOf(entries).Select(text => DatabaseUrl.Parse(text, entries.Problems)))
+        foreach (var url in ReadUrls(entries).Select(text => DatabaseUrl.Parse(text, entries.Problems)))
             Add(url?["user"], url?["password"] ?? password);
 
         void Add(string? name, string? secret)
@@ -84,10 +84,10 @@ internal static class EdoburuVariables
         }
     }
 
-    private static Variable[] UrlsOf(VariableEntries entries)
+    private static Variable[] ReadUrls(VariableEntries entries)
     {
         if (entries.Read(Urls) is not { } list)
-            return entries.Read(OwnVariables.CommonUrl) is { } url ? [url] : [];
+            return entries.Read(DcpVariables.CommonUrl) is { } url ? [url] : [];
         var texts = list.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         return [.. texts.Select(text => list with { Value = text })];
     }

@@ -17,7 +17,7 @@ internal sealed partial class EnvironmentVariables
     /// <summary>Holds the URLs of the command line, one per line, where the process list does not show them.</summary>
     internal const string CommandLine = "DCP_COMMAND_LINE";
 
-    internal const string FileEnding = "_FILE";
+    internal const string FileSuffix = "_FILE";
 
     private readonly Dictionary<string, string> _all;
 
@@ -38,7 +38,7 @@ internal sealed partial class EnvironmentVariables
     /// <summary>Null if the variable is not set.</summary>
     internal string? this[string name] => _all.GetValueOrDefault(name);
 
-    internal static EnvironmentVariables OfProcess() =>
+    internal static EnvironmentVariables FromProcess() =>
         new(
             Environment
                 .GetEnvironmentVariables()
@@ -48,9 +48,9 @@ internal sealed partial class EnvironmentVariables
 
     /// <summary>One of the variables, or its form for a file, is set and not empty.</summary>
     internal bool HasAny(params string[] names) =>
-        names.Any(name => this[name] is { Length: > 0 } || this[name + FileEnding] is { Length: > 0 });
+        names.Any(name => this[name] is { Length: > 0 } || this[name + FileSuffix] is { Length: > 0 });
 
-    private bool IsOn(string name) => Table.Kinds.Boolean.TryParse(this[name] ?? "", out var isOn) && isOn;
+    private bool IsOn(string name) => Schema.ValueKinds.Boolean.TryParse(this[name] ?? "", out var isOn) && isOn;
 
     /// <summary>
     /// Kubernetes sets variables for each Service. With one that is called pgbouncer, PGBOUNCER_PORT is
@@ -60,8 +60,8 @@ internal sealed partial class EnvironmentVariables
         (
             variable.Key.EndsWith("_PORT", StringComparison.Ordinal)
             && variable.Value.Split("://") is ["tcp" or "udp" or "sctp", _]
-        ) || ServiceLink().IsMatch(variable.Key);
+        ) || ServiceLinkPattern().IsMatch(variable.Key);
 
     [GeneratedRegex("_SERVICE_(HOST$|PORT($|_))|_PORT_[0-9]+_(TCP|UDP|SCTP)")]
-    private static partial Regex ServiceLink();
+    private static partial Regex ServiceLinkPattern();
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -26,7 +26,7 @@ internal static class IgnoredVariables
     {
         foreach (var name in entries.Unread.Where(name => entries.Variables[name] != ""))
         {
-            if (WhyIgnored(name, file) is { } reason)
+            if (GetIgnoreReason(name, file) is { } reason)
                 entries.Problems.Warning(new Position(name, 0), $"this variable is ignored: {reason}");
         }
 
@@ -36,13 +36,13 @@ internal static class IgnoredVariables
     }
 
     /// <summary>Null if the variable has nothing to do with a pooler.</summary>
-    private static string? WhyIgnored(string name, string? file)
+    private static string? GetIgnoreReason(string name, string? file)
     {
         var bare = name.StartsWith(s_prefixes[0], StringComparison.Ordinal) ? name[s_prefixes[0].Length..] : name;
         var setting = bare is "USER" or "CONFFILE" ? null : SettingsTable.Find(bare.ToLowerInvariant());
-        var isTheirs =
+        var isImageVariable =
             s_prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
-            || s_databases.Contains(VariableEntries.WithoutFileEnding(name));
+            || s_databases.Contains(VariableEntries.WithoutFileSuffix(name));
         return name switch
         {
             "PGBOUNCER_EXTRA_FLAGS" => "for --verbose, set DCP_VERBOSE=1",
@@ -51,8 +51,8 @@ internal static class IgnoredVariables
             "PGBOUNCER_DAEMON_USER" or "PGBOUNCER_DAEMON_GROUP" => "dcp runs as the container's user",
             "PGBOUNCER_FORCE_INITSCRIPTS" => "dcp does not run init scripts",
             "PGBOUNCER_FAIL_ON_INVALID_DSN_FILE" => "a file that cannot be read is always an error",
-            _ when setting is not null => $"to set {setting.Name}, use {OwnVariables.NameOf(setting.Name)}",
-            _ when !isTheirs => null,
+            _ when setting is not null => $"to set {setting.Name}, use {DcpVariables.GetName(setting.Name)}",
+            _ when !isImageVariable => null,
             _ when file is not null => $"the configuration is in {file}",
             _ => "'dcp help containers' lists the variables that can be combined",
         };

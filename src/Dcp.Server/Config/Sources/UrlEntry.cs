@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -17,11 +17,11 @@ internal static class UrlEntry
     };
 
     /// <summary>Adds the URLs. Returns the valid ones.</summary>
-    /// <param name="more">Returns further keys for a URL's entry.</param>
+    /// <param name="getExtraKeys">Returns further keys for a URL's entry.</param>
     internal static List<DatabaseUrl> AddAll(
         IEnumerable<Variable> texts,
         VariableEntries entries,
-        Func<DatabaseUrl, IEnumerable<(string, string?)>> more
+        Func<DatabaseUrl, IEnumerable<(string, string?)>> getExtraKeys
     )
     {
         List<DatabaseUrl> urls = [];
@@ -29,21 +29,24 @@ internal static class UrlEntry
         {
             if (DatabaseUrl.Parse(text, entries.Problems) is not { } url)
                 continue;
-            if (urls.Select(other => Conflict(url, other)).FirstOrDefault(why => why is not null) is { } conflict)
+            if (
+                urls.Select(other => FindConflict(url, other)).FirstOrDefault(reason => reason is not null) is
+                { } conflict
+            )
                 entries.Problems.Error(text.At, conflict);
-            Add(url, text.At, entries, more(url));
+            Add(url, text.At, entries, getExtraKeys(url));
             urls.Add(url);
         }
 
         return urls;
     }
 
-    private static string NameOf(DatabaseUrl url) => url["dbname"] ?? SharedEntry.Any;
+    private static string GetName(DatabaseUrl url) => url["dbname"] ?? WildcardEntry.Any;
 
-    private static string? Conflict(DatabaseUrl url, DatabaseUrl other)
+    private static string? FindConflict(DatabaseUrl url, DatabaseUrl other)
     {
-        if (NameOf(url) == NameOf(other))
-            return $"two URLs use the database name \"{NameOf(url)}\": give them different names in DCP_DATABASES";
+        if (GetName(url) == GetName(other))
+            return $"two URLs use the database name \"{GetName(url)}\": give them different names in DCP_DATABASES";
         if (url["user"] == other["user"] && url["password"] != other["password"])
             return "two URLs have different passwords for one user: use user= and password= in DCP_DATABASES";
         return s_settings.Keys.FirstOrDefault(key => url[key] != other[key]) is { } parameter
@@ -51,9 +54,14 @@ internal static class UrlEntry
             : null;
     }
 
-    private static void Add(DatabaseUrl url, Position at, VariableEntries entries, IEnumerable<(string, string?)> more)
+    private static void Add(
+        DatabaseUrl url,
+        Position at,
+        VariableEntries entries,
+        IEnumerable<(string, string?)> extraKeys
+    )
     {
-        List<(string, string?)> keys = [.. more];
+        List<(string, string?)> keys = [.. extraKeys];
         foreach (var (key, value) in url.Keys.Where(pair => pair.Key is not ("user" or "password")))
         {
             if ((key, value) is ("sslrootcert", "system"))
@@ -63,10 +71,10 @@ internal static class UrlEntry
             else if (DatabaseKeys.All.Any(known => known.Name == key))
                 keys.Add((key, value));
             else
-                entries.Problems.Warning(at, $"URL parameter {SettingsTable.Shorten(key)} is ignored");
+                entries.Problems.Warning(at, $"URL parameter {SettingsTable.Truncate(key)} is ignored");
         }
 
-        entries.AddDatabase(NameOf(url), at, keys);
+        entries.AddDatabase(GetName(url), at, keys);
     }
 
     /// <summary>dcp trusts the system's authorities if no file is named. libpq then insists on verify-full.</summary>

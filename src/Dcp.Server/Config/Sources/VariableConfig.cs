@@ -7,24 +7,24 @@ internal static class VariableConfig
     internal static VariableEntries Read(string? file, EnvironmentVariables variables, ProblemList problems)
     {
         VariableEntries entries = new(variables, problems);
-        var mayBeForeign = variables.IsInContainer && !OwnVariables.NameDatabase(variables);
-        if (file is null && !mayBeForeign)
-            OwnVariables.SetDefaults(entries);
-        else if (file is null && BitnamiVariables.NameDatabase(variables))
+        var mayUseImageVariables = variables.IsInContainer && !DcpVariables.SpecifiesDatabase(variables);
+        if (file is null && !mayUseImageVariables)
+            DcpVariables.SetDefaults(entries);
+        else if (file is null && BitnamiVariables.SpecifiesDatabase(variables))
             BitnamiVariables.Read(entries);
         else if (file is null)
             EdoburuVariables.Read(entries);
-        else if (mayBeForeign && ImageFiles.IsPgBouncers(file, variables))
-            ReadForeignUsers(entries);
-        OwnVariables.Read(entries, mayUseCommonUrl: file is null && !variables.IsInContainer);
+        else if (mayUseImageVariables && ImageFiles.IsPgBouncerConfig(file, variables))
+            ReadImageUsers(entries);
+        DcpVariables.Read(entries, mayUseCommonUrl: file is null && !variables.IsInContainer);
         if (variables.IsInContainer && !problems.HasErrors)
             IgnoredVariables.Report(entries, file);
         return entries;
     }
 
-    private static void ReadForeignUsers(VariableEntries entries)
+    private static void ReadImageUsers(VariableEntries entries)
     {
-        if (BitnamiVariables.NameDatabase(entries.Variables))
+        if (BitnamiVariables.SpecifiesDatabase(entries.Variables))
             BitnamiVariables.ReadUsers(entries);
         else
             EdoburuVariables.ReadUsers(entries);

@@ -27,11 +27,11 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
 
     /// <summary>The names of the variables that have not been asked for.</summary>
     internal IEnumerable<string> Unread =>
-        variables.Names.Where(name => !_read.ContainsKey(name) && !_read.ContainsKey(WithoutFileEnding(name)));
+        variables.Names.Where(name => !_read.ContainsKey(name) && !_read.ContainsKey(WithoutFileSuffix(name)));
 
-    internal static string WithoutFileEnding(string name) =>
-        name.EndsWith(EnvironmentVariables.FileEnding, StringComparison.Ordinal)
-            ? name[..^EnvironmentVariables.FileEnding.Length]
+    internal static string WithoutFileSuffix(string name) =>
+        name.EndsWith(EnvironmentVariables.FileSuffix, StringComparison.Ordinal)
+            ? name[..^EnvironmentVariables.FileSuffix.Length]
             : name;
 
     /// <summary>
@@ -41,7 +41,7 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
     internal Variable? Read(string name, bool mayBeEmpty = false)
     {
         if (!_read.TryGetValue(name, out var variable))
-            _read[name] = variable = ReadEitherForm(name);
+            _read[name] = variable = ReadValueOrFile(name);
         return mayBeEmpty || variable is { Value.Length: > 0 } ? variable : null;
     }
 
@@ -77,26 +77,26 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
     {
         if (lines is null)
             return;
-        IniReader reader = new(problems, Sections.WhyNot);
+        IniReader reader = new(problems, Sections.Validate);
         reader.ReadText($"[{section}]", lines.At.File);
         reader.ReadText(lines.Value, lines.At.File);
         foreach (var entry in reader.Entries)
             Add(entry.Section, entry.Name, new(entry.Value, entry.At));
     }
 
-    internal void AddUser(string name, string password) => Users = UserList.Of(name, password).Or(Users);
+    internal void AddUser(string name, string password) => Users = UserList.Create(name, password).Union(Users);
 
     /// <summary>Adds users in the form of an auth_file.</summary>
     internal void AddUsers(Variable? lines)
     {
         if (lines is not null)
-            Users = UserList.Parse(lines.Value, lines.At.File, problems).Or(Users);
+            Users = UserList.Parse(lines.Value, lines.At.File, problems).Union(Users);
     }
 
-    private Variable? ReadEitherForm(string name)
+    private Variable? ReadValueOrFile(string name)
     {
         var value = variables[name];
-        Position at = new(name + EnvironmentVariables.FileEnding, 0);
+        Position at = new(name + EnvironmentVariables.FileSuffix, 0);
         if (variables[at.File] is not { Length: > 0 } path)
             return value is null ? null : new Variable(value, new Position(name, 0));
         if (value is { Length: > 0 })
@@ -105,12 +105,12 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
             return null;
         }
 
-        if (TextFile.Read(path, TextFile.LongestUserList, out _, out var wrong) is not { } text)
+        if (TextFile.Read(path, TextFile.MaxUserListSize, out _, out var error) is not { } text)
         {
             // A value that is no whole path may be the secret itself, in the wrong variable.
             problems.Error(
                 at,
-                Path.IsPathRooted(path) ? $"{path}: {wrong}" : "cannot read the file named by this variable"
+                Path.IsPathRooted(path) ? $"{path}: {error}" : "cannot read the file named by this variable"
             );
             return null;
         }

@@ -5,44 +5,50 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// The settings and values that a server of one database has accepted from a user. The same SET needs no server again,
-/// unless <see cref="KnownNames.IsCheckedPerSession"/> says so. Any thread.
+/// unless <see cref="SchemaEffects.IsCheckedPerSession"/> says so. Any thread.
 /// </summary>
 internal sealed class AcceptedSettings
 {
-    /// <summary>Limit of values. When it is reached, all are forgotten, and each needs a server once more.</summary>
-    private const int Most = 10_000;
-    private const int LongestValue = 256;
+    /// <summary>
+    /// Maximum number of values. When it is reached, all are forgotten, and each needs a server once more.
+    /// </summary>
+    private const int MaxEntries = 10_000;
+    private const int MaxValueLength = 256;
 
     /// <summary>Settings whose result depends on the session.</summary>
-    private static readonly HashSet<string> s_dependent = new(
+    private static readonly HashSet<string> s_sessionDependent = new(
         [SettingNames.Encoding, "DateStyle", SettingNames.TempBuffers, SettingNames.Tracing],
         StringComparer.OrdinalIgnoreCase
     );
 
-    private readonly ConcurrentDictionary<(string User, string Name, string? Value), string?> _all = new();
+    private readonly ConcurrentDictionary<(string User, string Name, string? Value), string?> _entries = new();
     private int _count;
 
-    /// <summary>Notes a statement that has succeeded.</summary>
+    /// <summary>Records a statement that has succeeded.</summary>
     /// <param name="value">Null for a RESET.</param>
-    /// <param name="result">The value as the server reports it.</param>
-    internal void Add(string user, string name, string? value, string? result)
+    /// <param name="reportedValue">The value as the server reports it.</param>
+    internal void Add(string user, string name, string? value, string? reportedValue)
     {
-        if (s_dependent.Contains(name) || value?.Length > LongestValue || _all.ContainsKey((user, name, value)))
+        if (
+            s_sessionDependent.Contains(name)
+            || value?.Length > MaxValueLength
+            || _entries.ContainsKey((user, name, value))
+        )
             return;
 
-        if (Interlocked.Increment(ref _count) > Most)
+        if (Interlocked.Increment(ref _count) > MaxEntries)
             Clear();
 
-        _all[(user, name, value)] = result;
+        _entries[(user, name, value)] = reportedValue;
     }
 
     /// <inheritdoc cref="Add"/>
-    internal bool TryFind(string user, string name, string? value, out string? result) =>
-        _all.TryGetValue((user, name, value), out result);
+    internal bool TryFind(string user, string name, string? value, out string? reportedValue) =>
+        _entries.TryGetValue((user, name, value), out reportedValue);
 
     internal void Clear()
     {
         Volatile.Write(ref _count, 0);
-        _all.Clear();
+        _entries.Clear();
     }
 }

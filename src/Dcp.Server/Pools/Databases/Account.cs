@@ -3,13 +3,13 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// A database user that servers log in as, and the limit of connections that all its pools share. Any thread.
 /// </summary>
-internal sealed class Account(string name, Budget budget)
+internal sealed class Account(string name, ConnectionLimit limit)
 {
     internal string Name { get; } = name;
 
     /// <summary>The limit of max_user_connections.</summary>
-    internal Budget Budget { get; } = budget;
+    internal ConnectionLimit ServerLimit { get; } = limit;
 
     /// <summary>The user's pools that are in use, in all databases.</summary>
-    internal PoolsInUse InUse { get; } = new();
+    internal ActivePools ActivePools { get; } = new();
 }

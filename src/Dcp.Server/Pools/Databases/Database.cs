@@ -6,9 +6,9 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Server.Pools;
 
 /// <summary>A database name that clients connect to, and its hosts. Any thread.</summary>
-internal sealed class Database(string name, DatabaseConfig config, Budget budget)
+internal sealed class Database(string name, DatabaseConfig config, ConnectionLimit limit)
 {
-    private readonly ConcurrentDictionary<string, UserSecret> _learned = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, UserSecret> _authQuerySecrets = new(StringComparer.Ordinal);
 
     /// <summary>The name that clients use.</summary>
     internal string Name { get; } = name;
@@ -19,11 +19,11 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
         get;
         set
         {
-            if (KnownEffects.DeclarationsOf(field) != KnownEffects.DeclarationsOf(value))
-                Effects.LookSoon();
+            if (SchemaCache.GetDeclarations(field) != SchemaCache.GetDeclarations(value))
+                Schema.ScheduleRefresh();
 
             field = value;
-            Accepted.Clear();
+            AcceptedSettings.Clear();
             SignsIdentity = value.Identity.Setting is not null;
         }
     } = config;
@@ -31,7 +31,7 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
     /// <summary>Each transaction carries a signed identity of its client.</summary>
     internal bool SignsIdentity { get; private set; } = config.Identity.Setting is not null;
 
-    /// <summary>The database's hosts; null until <see cref="PoolSet.TargetsOf"/> has created them.</summary>
+    /// <summary>The database's hosts; null until <see cref="PoolSet.GetTargets"/> has created them.</summary>
     internal TargetSet? Targets { get; set; }
 
     /// <summary>The record of whether dcp can reach the hosts. Databases with the same hosts share it.</summary>
@@ -40,62 +40,64 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
     /// <summary>
     /// A host is down according to its checks, but its servers stay in use because there is no other host.
     /// </summary>
-    internal bool HasDoubts { get; set; }
+    internal bool HasSuspectHost { get; set; }
 
     /// <summary>The dialect that a server has shown under flavor=auto. A change is logged, once.</summary>
     internal Dialect DetectedDialect { get; set; } = Dialect.PostgreSql;
 
-    /// <summary>The log has said that the database refuses dcp's question about a session.</summary>
-    internal bool RefusesQuestions { get; set; }
+    /// <summary>The log has said that the database rejects dcp's state probe.</summary>
+    internal bool RejectsStateProbes { get; set; }
 
     /// <summary>The pools of this database, one for each user.</summary>
     internal PoolList Pools { get; } = new();
 
     /// <summary>The same with the pools on its standbys.</summary>
     internal IEnumerable<Pool> AllPools =>
-        Reads is { } reads ? [.. Pools.All, .. reads.Standbys.SelectMany(standby => standby.Pools.All)] : Pools.All;
+        ReadStandbys is { } readStandbys
+            ? [.. Pools.All, .. readStandbys.Databases.SelectMany(standby => standby.Pools.All)]
+            : Pools.All;
 
-    internal PoolsInUse InUse { get; init; } = new();
+    internal ActivePools ActivePools { get; init; } = new();
 
     /// <summary>Its standbys, where reads go there; null: they do not, or have not yet.</summary>
-    internal StandbyReads? Reads { get; set; }
+    internal ReadStandbys? ReadStandbys { get; set; }
 
     /// <summary>The database of which this one stands for one standby, and that host; null: it is none.</summary>
-    internal Database? Main { get; init; }
+    internal Database? Parent { get; init; }
 
-    internal Member? At { get; init; }
+    internal TargetState? StandbyTarget { get; init; }
 
     /// <summary>Asks the cluster for its nodes; null if that is not configured.</summary>
-    internal NodeList? Nodes { get; set; }
+    internal NodeDiscovery? NodeDiscovery { get; set; }
 
     /// <summary>Nodes that the cluster has reported, in addition to the configured ones.</summary>
-    internal IReadOnlyList<Target> FurtherNodes { get; set; } = [];
+    internal IReadOnlyList<Target> DiscoveredNodes { get; set; } = [];
 
-    /// <summary>The load of the hosts; null if no pool of the database steers its size.</summary>
-    internal DatabaseSignals? Signals { get; set; }
+    /// <summary>The load of the hosts; null if no pool of the database is sized automatically.</summary>
+    internal DatabaseLoadMonitor? LoadMonitor { get; set; }
 
     /// <summary>The functions, views and tables that may change session state.</summary>
-    internal KnownEffects Effects { get; init; } = new();
+    internal SchemaCache Schema { get; init; } = new();
 
-    internal AcceptedSettings Accepted { get; } = new();
+    internal AcceptedSettings AcceptedSettings { get; } = new();
 
-    /// <summary>The statements that cause questions about session state, and cleanings.</summary>
+    /// <summary>The statements that cause state probes and resets.</summary>
     internal StateCosts StateCosts { get; init; } = new();
 
     /// <summary>The limit of max_db_connections.</summary>
-    internal Budget Budget { get; } = budget;
+    internal ConnectionLimit ServerLimit { get; } = limit;
 
-    /// <summary>max_host_connections; null: its hosts have no limit. Set by <see cref="HostShare.Place"/>.</summary>
-    internal HostShare? Host { get; set; }
+    /// <summary>max_host_connections; null: its hosts have no limit. Set by <see cref="HostLimit.Assign"/>.</summary>
+    internal HostLimit? Host { get; set; }
 
-    /// <summary>Its servers as <see cref="HostShare"/> counts them, and under its lock.</summary>
-    internal int Places { get; set; }
+    /// <summary>Its servers as <see cref="HostLimit"/> counts them, and under its lock.</summary>
+    internal int HostSlotCount { get; set; }
 
     /// <summary>The limit of server_connect_rate.</summary>
-    internal ConnectRate Connects { get; init; } = new();
+    internal ConnectRateLimiter ConnectRate { get; init; } = new();
 
     /// <summary>The clients that have logged in (max_db_client_connections).</summary>
-    internal Budget Clients { get; } = new(0);
+    internal ConnectionLimit ClientLimit { get; } = new(0);
 
     /// <summary>
     /// The time since which a database from the fallback entry has had no client and no server (timestamp), or null.
@@ -105,12 +107,12 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
     /// <summary>PAUSE is in effect: clients get no server, and wait.</summary>
     internal bool IsPaused
     {
-        get => Main?.IsPaused ?? field;
+        get => Parent?.IsPaused ?? field;
         set;
     }
 
     /// <summary>The last RECONNECT_CLIENTS; null: there was none.</summary>
-    internal ReconnectRound? Reconnecting { get; set; }
+    internal ReconnectWindow? PendingReconnect { get; set; }
 
     /// <summary>DISABLE is in effect: clients cannot log in.</summary>
     internal bool IsDisabled { get; set; }
@@ -119,13 +121,13 @@ internal sealed class Database(string name, DatabaseConfig config, Budget budget
     /// Keeps a secret from auth_query. The user's servers log in with it if auth_file has none. True if the secret has
     /// changed.
     /// </summary>
-    internal bool Learn(string user, UserSecret secret)
+    internal bool CacheSecret(string user, UserSecret secret)
     {
-        var isOther = _learned.TryGetValue(user, out var known) && known.Text != secret.Text;
-        _learned[user] = secret;
-        return isOther;
+        var hasChanged = _authQuerySecrets.TryGetValue(user, out var existing) && existing.Text != secret.Text;
+        _authQuerySecrets[user] = secret;
+        return hasChanged;
     }
 
-    /// <summary>The user's last secret from <see cref="Learn"/>, or null.</summary>
-    internal UserSecret? Learned(string user) => _learned.GetValueOrDefault(user);
+    /// <summary>The user's last secret from <see cref="CacheSecret"/>, or null.</summary>
+    internal UserSecret? FindCachedSecret(string user) => _authQuerySecrets.GetValueOrDefault(user);
 }

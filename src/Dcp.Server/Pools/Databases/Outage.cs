@@ -11,84 +11,86 @@ internal sealed class Outage
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Database> _databases = [];
-    private bool _hasAnswered;
+    private bool _wasEverReachable;
     private long? _since;
 
     /// <summary>Each host with the reason why it cannot be reached; null if one answered the last time.</summary>
-    internal string? Hosts { get; private set; }
+    internal string? HostErrors { get; private set; }
 
-    /// <summary>As <see cref="Hosts"/>, but only if no host has ever answered, so the address may be wrong.</summary>
-    internal string? NeverReached => _hasAnswered ? null : Hosts;
+    /// <summary>
+    /// As <see cref="HostErrors"/>, but only if no host has ever answered, so the address may be wrong.
+    /// </summary>
+    internal string? HostErrorsIfNeverReached => _wasEverReachable ? null : HostErrors;
 
     /// <summary>The error for clients of a database, which is also logged.</summary>
-    internal static PoolError Error(string database, string hosts) =>
-        new(SqlState.ConnectionFailure, $"database \"{database}\" is not reachable: {hosts}");
+    internal static PoolError CreateError(string database, string hostErrors) =>
+        new(SqlState.ConnectionFailure, $"database \"{database}\" is not reachable: {hostErrors}");
 
-    /// <summary>Notes that no host could be reached. Returns the error for the clients.</summary>
-    internal PoolError Seen(PoolSet pools, Database database, string hosts)
+    /// <summary>Records that no host could be reached. Returns the error for the clients.</summary>
+    internal PoolError OnUnreachable(PoolSet pools, Database database, string hostErrors)
     {
-        var error = Error(database.Name, hosts);
+        var error = CreateError(database.Name, hostErrors);
         lock (_gate)
         {
-            _hasAnswered |= MayHaveAnswered(pools, database);
+            _wasEverReachable |= MayHaveBeenReachable(pools, database);
             _since ??= pools.Reactors[0].Clock.GetTimestamp();
             _databases[database.Name] = database;
-            Hosts = hosts;
+            HostErrors = hostErrors;
         }
 
-        pools.Log.DatabaseAway(database.Name, error.Message);
+        pools.Log.DatabaseUnreachable(database.Name, error.Message);
         return error;
     }
 
     /// <summary>
-    /// Notes that a host has answered a login or a check of this database. Another entry with the same hosts stays
+    /// Records that a host has answered a login or a check of this database. Another entry with the same hosts stays
     /// unreachable while its own checks fail, because they may use another port or user.
     /// </summary>
-    internal void Over(PoolSet pools, Database answered)
+    internal void OnReachable(PoolSet pools, Database reached)
     {
-        if (_hasAnswered && Hosts is null && _databases.Count == 0)
+        if (_wasEverReachable && HostErrors is null && _databases.Count == 0)
             return;
-        List<string> back = [];
+        List<string> recovered = [];
         lock (_gate)
         {
             foreach (var (name, database) in _databases)
             {
-                if ((name == answered.Name || !FailsChecks(pools, database)) && _databases.Remove(name))
-                    back.Add(name);
+                if ((name == reached.Name || !FailsChecks(pools, database)) && _databases.Remove(name))
+                    recovered.Add(name);
             }
 
-            (_hasAnswered, _since, Hosts) = (true, null, null);
+            (_wasEverReachable, _since, HostErrors) = (true, null, null);
         }
 
-        foreach (var name in back)
-            pools.Log.DatabaseBack(name);
+        foreach (var name in recovered)
+            pools.Log.DatabaseReachable(name);
     }
 
     /// <summary>New clients get an error instead of waiting.</summary>
-    internal bool IsGivenUp(PoolSet pools)
+    internal bool HasTimedOut(PoolSet pools)
     {
-        if (Hosts is null)
+        if (HostErrors is null)
             return false;
-        var patience = pools.Catalog.Settings.ClientLoginTimeout;
+        var timeout = pools.Registry.Settings.ClientLoginTimeout;
         var clock = pools.Reactors[0].Clock;
         lock (_gate)
-            return _since is { } since && patience > TimeSpan.Zero && clock.GetElapsedTime(since) >= patience;
+            return _since is { } since && timeout > TimeSpan.Zero && clock.GetElapsedTime(since) >= timeout;
     }
 
     private bool FailsChecks(PoolSet pools, Database database) =>
         ReferenceEquals(database.Outage, this)
         && database.Targets is { } targets
-        && TriedHosts.Describe(targets) is not null
-        && pools.Catalog.Databases.Contains(database);
+        && HostFailures.Describe(targets) is not null
+        && pools.Registry.Databases.Contains(database);
 
     /// <summary>
     /// A host may have answered a check, or another node of the cluster whose clients now come here. With several
     /// hosts, one may be promoted at any moment.
     /// </summary>
-    private static bool MayHaveAnswered(PoolSet pools, Database database) =>
-        pools.Catalog.Config.ClusterSize > 1
+    private static bool MayHaveBeenReachable(PoolSet pools, Database database) =>
+        pools.Registry.Config.ClusterSize > 1
         || database.Config.Targets.Count > 1
-        || database.Targets?.Members.Any(member =>
-            member.Machine?.Report is { } report && report.Checks > report.Failures
+        || database.Targets?.Members.Any(target =>
+            target.Health?.Report is { } report && report.Checks > report.Failures
         ) == true;
 }

@@ -7,19 +7,19 @@ namespace Dcp.Server.Pools;
 internal sealed class PoolList
 {
     private readonly List<Pool> _pools = [];
-    private volatile Pool[]? _all = [];
-    private int _gone;
+    private volatile Pool[]? _cached = [];
+    private int _removedCount;
 
     internal IReadOnlyList<Pool> All
     {
         get
         {
-            if (_all is { } known)
-                return known;
+            if (_cached is { } cached)
+                return cached;
             lock (_pools)
             {
                 Sweep();
-                return _all ??= [.. _pools];
+                return _cached ??= [.. _pools];
             }
         }
     }
@@ -29,26 +29,26 @@ internal sealed class PoolList
         lock (_pools)
         {
             _pools.Add(pool);
-            _all = null;
+            _cached = null;
         }
     }
 
-    /// <summary>Notes that one of the pools is now <see cref="Pool.IsGone"/>.</summary>
-    internal void RemoveGone()
+    /// <summary>Records that one of the pools is now <see cref="Pool.IsRemoved"/>.</summary>
+    internal void OnPoolRemoved()
     {
         lock (_pools)
         {
-            _all = null;
+            _cached = null;
             // The array might never be needed again, so removed pools are dropped here too.
-            if (++_gone > _pools.Count / 2)
+            if (++_removedCount > _pools.Count / 2)
                 Sweep();
         }
     }
 
     private void Sweep()
     {
-        if (_gone > 0)
-            _pools.RemoveAll(static pool => pool.IsGone);
-        _gone = 0;
+        if (_removedCount > 0)
+            _pools.RemoveAll(static pool => pool.IsRemoved);
+        _removedCount = 0;
     }
 }

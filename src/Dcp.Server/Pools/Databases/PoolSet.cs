@@ -1,14 +1,19 @@
 using System.Collections.Concurrent;
 using Dcp.Net;
-using Dcp.Server.Metrics;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Pools;
 
 /// <summary>All pools of the process, by database and user. Any thread.</summary>
-internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Resolver resolver, Catalog catalog)
+internal sealed class PoolSet(
+    IReadOnlyList<Reactor> reactors,
+    PoolerLog log,
+    Resolver resolver,
+    DatabaseRegistry registry
+)
 {
     private readonly ConcurrentDictionary<(Database Database, Account User), Pool> _pools = new();
     private readonly Lock _gate = new();
@@ -19,7 +24,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     internal PoolerLog Log => log;
 
     /// <summary>The built-in functions of each version of the database that was seen. Any thread.</summary>
-    internal ConcurrentDictionary<string, BuiltIns> BuiltIns { get; } = new();
+    internal ConcurrentDictionary<string, BuiltIns> BuiltInsByVersion { get; } = new();
 
     internal Resolver Resolver => resolver;
 
@@ -27,19 +32,19 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     internal ScramKeyCache ScramKeys { get; } = new();
 
     /// <summary>Passwords for new server connections that commands have printed.</summary>
-    internal KeptPasswords Passwords { get; } = new(reactors[0].Clock, log, PasswordCommand.RunAsync);
+    internal PasswordCache Passwords { get; } = new(reactors[0].Clock, log, PasswordCommand.RunAsync);
 
-    internal Catalog Catalog => catalog;
+    internal DatabaseRegistry Registry => registry;
 
-    internal Turns Turns { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
+    internal SharedLimitQueue LimitQueue { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
 
-    internal SharedChecks Checks { get; } = new();
+    internal SharedChecks HealthChecks { get; } = new();
 
-    internal LagWatches LagWatches { get; } = new();
+    internal LagMonitors LagMonitors { get; } = new();
 
-    internal LoginNotices Notices { get; } = new();
+    internal LoginNotices LoginNotices { get; } = new();
 
-    internal FailedLogins FailedLogins { get; } = new(log.Problems, reactors[0].Clock);
+    internal LoginFailureReporter FailedLogins { get; } = new(log.Problems, reactors[0].Clock);
 
     internal ConnectionIds ConnectionIds { get; } = new();
 
@@ -48,7 +53,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     {
         get
         {
-            Walks++;
+            EnumerationCount++;
             return _all.All;
         }
     }
@@ -60,21 +65,21 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     /// The approximate number of requests for the list of all pools. Code that asks for it once per pool or database
     /// takes quadratic time. It should use the pools of a <see cref="Database"/>, or those in use.
     /// </summary>
-    internal long Walks { get; private set; }
+    internal long EnumerationCount { get; private set; }
 
     /// <summary>The pool of a database and an account. Created when it is first used.</summary>
-    internal Pool Get(Database database, Account user)
+    internal Pool GetOrCreate(Database database, Account user)
     {
         // The lock is needed for a known pool too, as an unused one may be removed at any moment.
         lock (_gate)
         {
-            if (_pools.TryGetValue((database, user), out var known))
+            if (_pools.TryGetValue((database, user), out var existing))
             {
-                known.Touch();
-                return known;
+                existing.Touch();
+                return existing;
             }
 
-            Pool pool = new(this, database, user, catalog.SettingsOf(database, user), reactors);
+            Pool pool = new(this, database, user, registry.GetSettings(database, user), reactors);
             _pools[(database, user)] = pool;
             _all.Add(pool);
             database.Pools.Add(pool);
@@ -82,13 +87,13 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         }
     }
 
-    /// <summary>Like <see cref="Get"/>, and counts a client that belongs to the pool from now on.</summary>
+    /// <summary>Like <see cref="GetOrCreate"/>, and counts a client that belongs to the pool from now on.</summary>
     internal Pool Join(Database database, Account user)
     {
         lock (_gate)
         {
-            var pool = Get(database, user);
-            pool.ClientJoined();
+            var pool = GetOrCreate(database, user);
+            pool.OnClientJoined();
             return pool;
         }
     }
@@ -100,7 +105,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         {
             if (pool.UnusedSince is null || IsUsed(pool))
                 return;
-            Forget(pool);
+            Unregister(pool);
         }
 
         log.RetiringPool($"{pool.Database.Name}/{pool.User.Name}");
@@ -109,28 +114,29 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     /// <summary>
     /// Removes a database that was made from the fallback entry for a failed login, if it has no client and no server.
     /// </summary>
-    internal void ForgetVain(Database database)
+    internal void RemoveIfUnused(Database database)
     {
         if (!database.Config.IsAuto || database.IsPaused || database.IsDisabled || database.Pools.All.Any(IsUsed))
             return;
-        catalog.Forget(database);
+        registry.Remove(database);
         Remove(database);
     }
 
-    private static bool IsUsed(Pool pool) => pool.Clients > 0 || !pool.UnderLock(static state => state.IsUnused);
+    private static bool IsUsed(Pool pool) =>
+        pool.ClientCount > 0 || !pool.WithLock(static scheduler => scheduler.IsUnused);
 
     /// <summary>The hosts of a database. Created when they are first used.</summary>
-    internal TargetSet TargetsOf(Database database)
+    internal TargetSet GetTargets(Database database)
     {
-        if (database.Targets is { } known)
-            return known;
+        if (database.Targets is { } existing)
+            return existing;
         lock (_gate)
         {
             if (database.Targets is not { } targets)
             {
                 targets = DatabaseTargets.Create(this, database);
                 database.Targets = targets;
-                DatabaseTargets.FollowNodes(this, database);
+                DatabaseTargets.ConfigureNodeDiscovery(this, database);
             }
 
             return targets;
@@ -140,26 +146,30 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     /// <summary>Applies the configured hosts and checks of all databases, and starts the checks. Any thread.</summary>
     internal void ConfigureTargets()
     {
-        foreach (var database in catalog.Databases)
+        foreach (var database in registry.Databases)
         {
             var isNew = database.Targets is null;
-            var targets = TargetsOf(database);
+            var targets = GetTargets(database);
             if (isNew)
                 continue;
-            DatabaseTargets.FollowNodes(this, database);
-            targets.PlaceAt(database.Config.Locality);
-            targets.Want(database.Config.SessionAttrs);
-            targets.Configure(database.Config.LoadBalanceHosts, DatabaseTargets.EntriesOf(database), allBackups: false);
-            HostCare.Run(database);
+            DatabaseTargets.ConfigureNodeDiscovery(this, database);
+            targets.SetPreferredLocality(database.Config.Locality);
+            targets.SetRequiredRole(database.Config.SessionAttrs);
+            targets.Configure(
+                database.Config.LoadBalanceHosts,
+                DatabaseTargets.GetEntries(database),
+                allBackups: false
+            );
+            HostDrainer.Run(database);
         }
     }
 
     internal void Remove(Database database)
     {
         database.Targets?.Stop();
-        database.Nodes?.Stop();
-        database.Nodes = null;
-        foreach (var standby in database.Reads?.Standbys ?? [])
+        database.NodeDiscovery?.Stop();
+        database.NodeDiscovery = null;
+        foreach (var standby in database.ReadStandbys?.Databases ?? [])
             RemovePools(standby);
         RemovePools(database);
     }
@@ -170,28 +180,28 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         foreach (var pool in database.Pools.All)
         {
             lock (_gate)
-                Forget(pool);
+                Unregister(pool);
             pool.CloseAll("database removed");
         }
 
-        log.Problems.End(ProblemKind.Hosts, database.Name);
+        log.Problems.Resolve(ProblemKind.Hosts, database.Name);
         // An outage outlives a database that the next client creates again from the fallback entry.
-        if (database.Main is not null || catalog.Config.FindDatabase(database.Name) is null)
-            log.Problems.End(ProblemKind.Database, database.Name);
+        if (database.Parent is not null || registry.Config.FindDatabase(database.Name) is null)
+            log.Problems.Resolve(ProblemKind.Database, database.Name);
     }
 
-    /// <summary>Forgets a pool. Under the gate.</summary>
-    private void Forget(Pool pool)
+    /// <summary>Forgets a pool. Under the lock.</summary>
+    private void Unregister(Pool pool)
     {
-        if (pool.IsGone)
+        if (pool.IsRemoved)
             return;
         _pools.TryRemove((pool.Database, pool.User), out _);
-        pool.IsGone = true;
-        _all.RemoveGone();
-        pool.Database.Pools.RemoveGone();
-        pool.Database.InUse.Remove(pool);
-        pool.User.InUse.Remove(pool);
-        log.Problems.End(ProblemKind.Password, $"{pool.Database.Name}/{pool.User.Name}");
+        pool.IsRemoved = true;
+        _all.OnPoolRemoved();
+        pool.Database.Pools.OnPoolRemoved();
+        pool.Database.ActivePools.Remove(pool);
+        pool.User.ActivePools.Remove(pool);
+        log.Problems.Resolve(ProblemKind.Password, $"{pool.Database.Name}/{pool.User.Name}");
     }
 
     /// <summary>
@@ -203,21 +213,21 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         {
             database.IsPaused = true;
             foreach (var pool in database.AllPools)
-                pool.CloseAll("paused", listening: false);
+                pool.CloseAll("paused", includeListeners: false);
         }
     }
 
     /// <summary>All databases are paused, including new ones.</summary>
-    internal bool AllPaused { get; private set; }
+    internal bool IsAllPaused { get; private set; }
 
     /// <summary>
     /// Pauses all databases. Those that were paused individually stay so after <see cref="ResumeAll"/>.
     /// </summary>
     internal void PauseAll()
     {
-        AllPaused = true;
+        IsAllPaused = true;
         foreach (var pool in All)
-            pool.CloseAll("paused", listening: false);
+            pool.CloseAll("paused", includeListeners: false);
     }
 
     /// <summary>
@@ -227,8 +237,8 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     internal void ResumeAll()
     {
         foreach (var pool in All)
-            pool.ForgetWelcome();
-        AllPaused = false;
+            pool.ClearLoginParameters();
+        IsAllPaused = false;
         foreach (var pool in All)
             pool.Grow();
     }
@@ -239,7 +249,7 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
         foreach (var database in databases)
         {
             foreach (var pool in database.AllPools)
-                pool.ForgetWelcome();
+                pool.ClearLoginParameters();
             database.IsPaused = false;
             foreach (var pool in database.AllPools)
                 pool.Grow();
@@ -247,34 +257,34 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     }
 
     /// <summary>Another process is taking over, so no server is opened for min_pool_size any more.</summary>
-    internal bool IsDeparting { get; set; }
+    internal bool IsHandingOver { get; set; }
 
     /// <summary>The other process can take over connections with TLS.</summary>
-    internal bool DepartsWithTls { get; set; }
+    internal bool CanTransferTls { get; set; }
 
     /// <summary>The other process can take over this kind of connection.</summary>
-    internal bool CanDepart(Dcp.Net.Connection connection) =>
-        DepartsWithTls ? connection.CanResume : connection.CanGiveAway;
+    internal bool CanTransfer(Dcp.Net.Connection connection) =>
+        CanTransferTls ? connection.SupportsTakeover : connection.CanHandOff;
 
-    /// <summary>Does the regular work for every pool. Called a few times a second.</summary>
-    internal void Care()
+    /// <summary>Runs periodic maintenance for every pool. Called a few times a second.</summary>
+    internal void OnHeartbeat()
     {
-        Turns.Care(reactors[0].Clock.GetTimestamp());
+        LimitQueue.OnHeartbeat(reactors[0].Clock.GetTimestamp());
         foreach (var pool in All)
-            Care(pool);
-        foreach (var database in catalog.Databases)
-            database.Targets?.Care();
-        Rebalance.Run(this);
-        ShortageCare.Run(this);
-        UnusedCare.Run(this);
+            OnHeartbeat(pool);
+        foreach (var database in registry.Databases)
+            database.Targets?.OnHeartbeat();
+        Rebalancer.Run(this);
+        NoHostReporter.Run(this);
+        IdlePoolPruner.Run(this);
     }
 
-    /// <summary>Does the regular work for one pool. An error does not affect the others.</summary>
-    private void Care(Pool pool)
+    /// <summary>Runs periodic maintenance for one pool. An error does not affect the others.</summary>
+    private void OnHeartbeat(Pool pool)
     {
         try
         {
-            pool.Care();
+            pool.OnHeartbeat();
         }
         catch (Exception exception)
         {
@@ -283,28 +293,29 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     }
 
     /// <summary>
-    /// Makes room under a limit that is reached and that <paramref name="needy"/> shares with other pools: closes the
-    /// server that has been idle longest in one of them, if there is any.
+    /// Frees a slot under a limit that is reached and that <paramref name="requester"/> shares with other pools: closes
+    /// the server that has been idle longest in one of them, if there is any.
     /// </summary>
-    internal static void EvictIdle(Pool needy, Budget limit)
+    internal static void EvictIdle(Pool requester, ConnectionLimit limit)
     {
-        var sharing =
-            needy.Database.Budget == limit ? needy.Database.InUse.Find()
-            : needy.User.Budget == limit ? needy.User.InUse.Find()
+        var competitors =
+            requester.Database.ServerLimit == limit ? requester.Database.ActivePools.GetActive()
+            : requester.User.ServerLimit == limit ? requester.User.ActivePools.GetActive()
             : [];
-        IdleLenders lenders = new(sharing, needy);
-        var isModest = needy.IsBackground && needy.UnderLock(static state => state.Lendable.Count > 0);
-        (isModest ? lenders.Unused : lenders.Any)?.EvictOldestIdle(PoolReason.EvictedFor(limit));
+        EvictionCandidates candidates = new(competitors, requester);
+        var evictsOnlyUnused =
+            requester.IsBackground && requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
+        (evictsOnlyUnused ? candidates.Unused : candidates.Any)?.TryEvictOldestIdle(PoolReason.EvictedFor(limit));
     }
 
     /// <summary>
     /// Lets pools that share a limit open servers, because one was closed. Waiting clients come before any pool's
     /// minimum.
     /// </summary>
-    internal static void ServerClosed(Pool pool)
+    internal static void OnServerClosed(Pool pool)
     {
         pool.GrowForWaiters();
-        foreach (var other in Sharing(pool))
+        foreach (var other in GetPoolsSharingLimits(pool))
         {
             if (!ReferenceEquals(other, pool))
                 other.GrowForWaiters();
@@ -314,9 +325,9 @@ internal sealed class PoolSet(IReadOnlyList<Reactor> reactors, PoolerLog log, Re
     }
 
     /// <summary>The pools that share a limit with this one, itself included, if there is such a limit.</summary>
-    private static IEnumerable<Pool> Sharing(Pool pool) =>
+    private static IEnumerable<Pool> GetPoolsSharingLimits(Pool pool) =>
         [
-            .. pool.Database.Budget.Limit > 0 ? pool.Database.InUse.Find() : [],
-            .. pool.User.Budget.Limit > 0 ? pool.User.InUse.Find() : [],
+            .. pool.Database.ServerLimit.Max > 0 ? pool.Database.ActivePools.GetActive() : [],
+            .. pool.User.ServerLimit.Max > 0 ? pool.User.ActivePools.GetActive() : [],
         ];
 }

@@ -3,46 +3,46 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.Pools;
 
-/// <summary>The statements of one database that cause most questions and cleanings, and why. Any thread.</summary>
+/// <summary>The statements of one database that cause most probes and resets, and why. Any thread.</summary>
 internal sealed class StateCosts
 {
-    /// <summary>Limit of statements. When it is reached, the cheaper half is forgotten.</summary>
-    internal const int Most = 200;
+    /// <summary>Maximum number of statements. When it is reached, the cheaper half is forgotten.</summary>
+    internal const int MaxEntries = 200;
 
-    private readonly ConcurrentDictionary<(string User, int Shape, string Why), StateCost> _all = new();
+    private readonly ConcurrentDictionary<(string User, int Fingerprint, string Reason), StateCost> _entries = new();
 
     /// <summary>All statements, the most expensive first.</summary>
-    internal IEnumerable<StateCost> All => _all.Values.OrderByDescending(cost => cost.Questions + cost.Cleanings);
+    internal IEnumerable<StateCost> All => _entries.Values.OrderByDescending(cost => cost.Probes + cost.Resets);
 
-    /// <summary>The figures of a statement of this user; created at the first use.</summary>
-    internal StateCost Of(string user, Cause cause)
+    /// <summary>The statistics of a statement of this user; created at the first use.</summary>
+    internal StateCost GetOrAdd(string user, StateCause cause)
     {
-        var key = (user, cause.Statement.Hash, cause.Why);
-        if (_all.TryGetValue(key, out var known))
-            return known;
+        var key = (user, cause.Statement.Hash, cause.Reason);
+        if (_entries.TryGetValue(key, out var existing))
+            return existing;
 
-        foreach (var cheap in _all.Count >= Most ? All.Skip(Most / 2) : [])
-            _all.TryRemove((cheap.User, cheap.Cause.Statement.Hash, cheap.Cause.Why), out _);
+        foreach (var cheap in _entries.Count >= MaxEntries ? All.Skip(MaxEntries / 2) : [])
+            _entries.TryRemove((cheap.User, cheap.Cause.Statement.Hash, cheap.Cause.Reason), out _);
 
-        return _all.GetOrAdd(key, new StateCost(user, cause));
+        return _entries.GetOrAdd(key, new StateCost(user, cause));
     }
 }
 
-/// <summary>The questions and cleanings that one statement has caused in the pool of one user. Any thread.</summary>
-internal sealed class StateCost(string user, Cause cause)
+/// <summary>The probes and resets that one statement has caused in the pool of one user. Any thread.</summary>
+internal sealed class StateCost(string user, StateCause cause)
 {
-    private long _questions;
-    private long _cleanings;
+    private long _probes;
+    private long _resets;
 
     internal string User => user;
 
-    internal Cause Cause => cause;
+    internal StateCause Cause => cause;
 
-    internal long Questions => Volatile.Read(ref _questions);
+    internal long Probes => Volatile.Read(ref _probes);
 
-    internal long Cleanings => Volatile.Read(ref _cleanings);
+    internal long Resets => Volatile.Read(ref _resets);
 
-    internal void Asked() => Interlocked.Increment(ref _questions);
+    internal void RecordProbe() => Interlocked.Increment(ref _probes);
 
-    internal void Cleaned() => Interlocked.Increment(ref _cleanings);
+    internal void RecordReset() => Interlocked.Increment(ref _resets);
 }

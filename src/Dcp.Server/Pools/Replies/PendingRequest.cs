@@ -1,4 +1,4 @@
-using Dcp.Server.Statements;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -12,10 +12,10 @@ internal record struct PendingRequest
     internal Request Request { readonly get; set; }
 
     /// <summary>The request is dcp's own, so the client does not see the reply.</summary>
-    internal bool IsHidden { get; init; }
+    internal bool IsInternal { get; init; }
 
     /// <summary>The server did not receive the request. dcp answers it when its turn comes.</summary>
-    internal bool IsMade { get; init; }
+    internal bool IsSynthetic { get; init; }
 
     /// <summary>
     /// A Parse for a name that the client already uses. The server is asked for a duplicate too, so that the error is
@@ -27,45 +27,45 @@ internal record struct PendingRequest
     internal Statement? Statement { get; init; }
 
     /// <summary>The server's copy that a Describe or Close is about.</summary>
-    internal ServerStatement? Copy { get; init; }
+    internal ServerStatement? ServerStatement { get; init; }
 
     /// <summary>
     /// The client's name for the statement. Parse has added it, and Close has removed it; others only use it.
     /// </summary>
-    internal ClientStatement? Named { get; init; }
+    internal ClientStatement? ClientStatement { get; init; }
 
     /// <summary>
     /// The owner and version of the unnamed statement, for a request about it. Version 0 if the request removes it.
     /// </summary>
-    internal ClientStatements? UnnamedOf { get; init; }
+    internal ClientStatements? UnnamedOwner { get; init; }
 
     internal long UnnamedVersion { get; init; }
 
     /// <summary>
     /// The request may deallocate statements (DISCARD ALL, DEALLOCATE). Later requests have to wait for its result.
     /// </summary>
-    internal bool TakesAll { get; init; }
+    internal bool MayDeallocate { get; init; }
 
     /// <summary>
-    /// The request is a DEALLOCATE of <see cref="Named"/>, sent as one of <see cref="Statement"/>. Both are gone when
-    /// it succeeds.
+    /// The request is a DEALLOCATE of <see cref="ClientStatement"/>, sent as one of <see cref="Statement"/>. Both are
+    /// gone when it succeeds.
     /// </summary>
     internal bool IsDeallocation { get; init; }
 
     /// <summary>
-    /// Translates the answer for the client, because the server received a different text. Null if the answer needs no
-    /// change.
+    /// Translates the response for the client, because the server received a different text. Null if the response needs
+    /// no change.
     /// </summary>
-    internal Rewording? Rewording { get; init; }
+    internal ResponseRewriter? ResponseRewriter { get; init; }
 
     /// <summary>A Describe of the client's unnamed statement.</summary>
-    internal bool IsOfUnnamed { get; init; }
+    internal bool DescribesUnnamed { get; init; }
 
     /// <summary>
     /// The request adds or removes a named statement, which may have to be undone until it is answered.
     /// </summary>
-    internal readonly bool IsChange =>
-        Request is Request.Parse or Request.Close && (Named is not null || Statement is not null);
+    internal readonly bool ChangesStatement =>
+        Request is Request.Parse or Request.Close && (ClientStatement is not null || Statement is not null);
 
     /// <summary>
     /// Undoes the effects of a request that failed, or was skipped after an earlier failure. Call this for the last
@@ -75,26 +75,26 @@ internal record struct PendingRequest
     {
         switch (Request)
         {
-            case Request.Parse when UnnamedOf is not null:
-                server.DoubtUnnamed(UnnamedOf, UnnamedVersion);
-                if (!IsHidden)
-                    UnnamedOf.ForgetUnnamed(UnnamedVersion);
+            case Request.Parse when UnnamedOwner is not null:
+                server.InvalidateUnnamed(UnnamedOwner, UnnamedVersion);
+                if (!IsInternal)
+                    UnnamedOwner.ClearUnnamed(UnnamedVersion);
                 break;
             case Request.Parse when !IsDuplicate:
-                Named?.Owner.Remove(Named);
-                if (Statement is not null && !IsMade)
+                ClientStatement?.Owner.Remove(ClientStatement);
+                if (Statement is not null && !IsSynthetic)
                     server.Remove(Statement);
                 break;
             case Request.Query:
-                server.DoubtNoUnnamed();
+                server.OnUnnamedCloseFailed();
                 break;
             case Request.Close:
-                if (UnnamedOf is not null)
-                    server.DoubtNoUnnamed();
-                if (Named is { IsGone: false })
-                    Named.Owner.Add(Named);
+                if (UnnamedOwner is not null)
+                    server.OnUnnamedCloseFailed();
+                if (ClientStatement is { IsDeallocated: false })
+                    ClientStatement.Owner.Add(ClientStatement);
                 if (Statement is not null)
-                    server.Restore(Statement, Copy);
+                    server.Restore(Statement, ServerStatement);
                 break;
         }
     }
@@ -107,22 +107,22 @@ internal record struct PendingRequest
         switch (Request)
         {
             case Request.Parse when !IsDuplicate:
-                if (Statement is not null && !IsMade)
+                if (Statement is not null && !IsSynthetic)
                     server.Add(Statement);
-                if (Named is null)
+                if (ClientStatement is null)
                     break;
-                Named.IsGone = false;
-                Named.Owner.Add(Named);
+                ClientStatement.IsDeallocated = false;
+                ClientStatement.Owner.Add(ClientStatement);
                 break;
             case Request.Close:
                 if (Statement is not null)
                     server.Remove(Statement);
-                Named?.Owner.Remove(Named);
+                ClientStatement?.Owner.Remove(ClientStatement);
                 break;
         }
     }
 
     /// <summary>The reply that dcp gives itself.</summary>
-    internal readonly BackendCode Reply =>
+    internal readonly BackendCode SyntheticReply =>
         Request == Request.Parse ? BackendCode.ParseComplete : BackendCode.CloseComplete;
 }

@@ -1,4 +1,4 @@
-using Dcp.Server.Statements;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -11,137 +11,147 @@ namespace Dcp.Server.Pools;
 internal sealed partial class ReplyQueue
 {
     /// <summary>
-    /// Limit of requests that are compared in search of one about a statement. If there are more, the answer is that
-    /// there may be one, and the client waits until some are answered.
+    /// Maximum number of requests that are compared in search of one about a statement. If there are more, the result
+    /// is that there may be one, and the client waits until some are answered.
     /// </summary>
-    internal const int MostCompared = 256;
+    internal const int MaxScanLength = 256;
 
-    private PendingMarks _marks = new();
+    private PendingPositions _positions = new();
 
     /// <summary>The hash of the described parameters, while the description of the columns is still to come.</summary>
-    private long _shape;
+    private long _parameterShape;
 
     /// <summary>
     /// The server would certainly accept a Parse now. It is not in a failed transaction, and runs nothing that could
     /// fail or deallocate statements.
     /// </summary>
-    internal bool IsCalm => Status != TransactionStatus.Failed && _marks.LastRun < _first && !HasEarlier;
+    internal bool CanParseSafely =>
+        Status != TransactionStatus.Failed && _positions.LastExecution < _first && !HasEarlierBatch;
 
     /// <summary>The transaction has failed, and nothing has run since that could end it.</summary>
-    internal bool IsFailed => Status == TransactionStatus.Failed && _marks.LastRun <= _marks.LastEnd && !HasEarlier;
+    internal bool IsTransactionFailed =>
+        Status == TransactionStatus.Failed && _positions.LastExecution <= _positions.LastBatchEnd && !HasEarlierBatch;
 
-    /// <summary>The number of unanswered requests. Clients that wait for answers continue when it changes.</summary>
-    internal int Count => (int)(_end - _first) - _ignored;
+    /// <summary>The number of unanswered requests. Clients that wait for responses continue when it changes.</summary>
+    internal int Count => (int)(_end - _first) - _ignoredSyncs;
 
     /// <summary>dcp waits for the description of a statement's result.</summary>
-    internal bool IsAskedToDescribe => _marks.Asked >= _first;
+    internal bool HasInternalDescribe => _positions.InternalDescribe >= _first;
 
     /// <summary>All statements may be deallocated before the next request runs.</summary>
-    internal bool MayTakeAll => _marks.TakesAll >= _first;
+    internal bool HasPendingDeallocation => _positions.Deallocation >= _first;
 
     /// <summary>Some replies have to be translated for the client.</summary>
-    internal bool HasReworded => _marks.Reworded >= _first;
+    internal bool HasRewrittenReply => _positions.Rewritten >= _first;
 
     /// <summary>Some requests are answered by dcp.</summary>
-    internal bool HasMade => _marks.Made >= _first;
+    internal bool HasSyntheticReply => _positions.Synthetic >= _first;
 
-    /// <summary>Translates the answer to the oldest unanswered request; null if it needs no change.</summary>
-    internal Rewording? FirstRewording => Oldest.Rewording;
+    /// <summary>Translates the response to the oldest unanswered request; null if it needs no change.</summary>
+    internal ResponseRewriter? FirstRewriter => Oldest.ResponseRewriter;
 
-    /// <summary>Requests from before the present batch are unanswered.</summary>
-    internal bool HasEarlier => _marks.LastEnd >= _first;
+    /// <summary>Requests from before the current batch are unanswered.</summary>
+    internal bool HasEarlierBatch => _positions.LastBatchEnd >= _first;
 
-    /// <summary>The present batch has no Sync or query at its end yet. A Sync from dcp would end it.</summary>
-    internal bool IsBatchOpen => _end == _first ? Unsynced : _marks.LastStep > _marks.LastEnd;
+    /// <summary>The current batch has no Sync or query at its end yet. A Sync from dcp would end it.</summary>
+    internal bool IsBatchOpen =>
+        _end == _first ? HasUnsyncedBatch : _positions.LastBatchMessage > _positions.LastBatchEnd;
 
     /// <summary>
-    /// A request without its answer may change whether the client has this name, whether the server has this statement,
-    /// or (with <paramref name="any"/>) any other.
+    /// A request without its response may change whether the client has this name, whether the server has this
+    /// statement, or (with <paramref name="anyStatement"/>) any other.
     /// </summary>
-    internal bool IsUnsettled(ReadOnlySpan<byte> name, Statement? statement, bool any)
+    internal bool HasPendingChange(ReadOnlySpan<byte> name, Statement? statement, bool anyStatement)
     {
-        var place = _marks.ChangeBeforeSync;
-        if (any || place < _first)
-            return place >= _first;
-        var least = Math.Max(_first, place - MostCompared + 1);
-        for (; place >= least; place--)
+        var position = _positions.StatementChangeBeforeSync;
+        if (anyStatement || position < _first)
+            return position >= _first;
+        var scanStart = Math.Max(_first, position - MaxScanLength + 1);
+        for (; position >= scanStart; position--)
         {
-            ref readonly var request = ref At(place);
-            if (request.IsChange && IsAbout(request, name, statement))
+            ref readonly var request = ref ScanAt(position);
+            if (request.ChangesStatement && RefersTo(request, name, statement))
                 return true;
         }
 
-        return least > _first;
+        return scanStart > _first;
     }
 
-    /// <summary>A request without its answer may change the server's unnamed statement.</summary>
-    internal bool IsUnnamedUnsettled => _marks.Unnamed >= _first && _marks.Sync > _marks.Unnamed;
+    /// <summary>A request without its response may change the server's unnamed statement.</summary>
+    internal bool HasPendingUnnamedChange => _positions.Unnamed >= _first && _positions.Sync > _positions.Unnamed;
 
     /// <summary>
-    /// Notes part of the answer to a Describe, which is the oldest request: both client and server now know this
+    /// Records part of the response to a Describe, which is the oldest request: both client and server now know this
     /// result.
     /// </summary>
     /// <param name="body">Empty if it is too long to be read.</param>
-    internal void Described(BackendCode code, ReadOnlySpan<byte> body, ClientStatements? mine)
+    internal void OnDescription(BackendCode code, ReadOnlySpan<byte> body, ClientStatements? clientStatements)
     {
         if (code == BackendCode.ParameterDescription)
         {
-            _shape = ResultShape.OfParameters(body);
-            if (Oldest.Copy is { } described && !body.SequenceEqual(described.ParameterTypes))
+            _parameterShape = ResultShape.FromParameters(body);
+            if (Oldest.ServerStatement is { } described && !body.SequenceEqual(described.ParameterTypes))
                 described.ParameterTypes = body.ToArray();
             return;
         }
 
         // A portal has no parameters, and its description applies to one execution only.
-        if (code is not (BackendCode.RowDescription or BackendCode.NoData) || _shape == ResultShape.Unknown)
+        if (code is not (BackendCode.RowDescription or BackendCode.NoData) || _parameterShape == ResultShape.Unknown)
             return;
-        var shape = code == BackendCode.NoData ? _shape : ResultShape.WithColumns(_shape, body);
-        _shape = ResultShape.Unknown;
+        var shape = code == BackendCode.NoData ? _parameterShape : ResultShape.WithColumns(_parameterShape, body);
+        _parameterShape = ResultShape.Unknown;
         ref readonly var request = ref Oldest;
-        request.Copy?.Shape = shape;
-        if (request.Named is { } named)
-            (named.Shape, named.ParameterTypes) = (shape, request.Copy?.ParameterTypes ?? []);
-        if (!request.IsOfUnnamed)
+        request.ServerStatement?.Shape = shape;
+        if (request.ClientStatement is { } clientStatement)
+            (clientStatement.Shape, clientStatement.ParameterTypes) = (
+                shape,
+                request.ServerStatement?.ParameterTypes ?? []
+            );
+        if (!request.DescribesUnnamed)
             return;
         Statements.UnnamedShape = shape;
-        if (!request.IsHidden && mine is not null)
-            mine.UnnamedShape = shape;
+        if (!request.IsInternal && clientStatements is not null)
+            clientStatements.UnnamedShape = shape;
     }
 
     /// <summary>
     /// Handles a successful DEALLOCATE ALL or DISCARD ALL, by <paramref name="client"/> or dcp itself. Unanswered
     /// requests came after it.
     /// </summary>
-    internal void Deallocated(ClientStatements? client)
+    internal void OnDeallocatedAll(ClientStatements? client)
     {
         Statements.Clear();
         client?.Clear();
-        if (_marks.Change < _first)
+        if (_positions.StatementChange < _first)
             return;
-        for (var place = _first; place < _end; place++)
-            At(place).Redo(Statements);
+        for (var position = _first; position < _end; position++)
+            ScanAt(position).Redo(Statements);
     }
 
     /// <summary>Handles a successful DEALLOCATE of one name.</summary>
-    internal void DeallocatedOne()
+    internal void OnDeallocatedOne()
     {
-        if (Oldest is not { IsDeallocation: true, Named: { } named, Statement: { } statement })
+        if (Oldest is not { IsDeallocation: true, ClientStatement: { } clientStatement, Statement: { } statement })
             return;
         Statements.Remove(statement);
-        named.Owner.Remove(named);
+        clientStatement.Owner.Remove(clientStatement);
     }
 
     /// <summary>
     /// Handles a successful Parse of a name that was thought to be in use: an earlier request of the client has removed
     /// it.
     /// </summary>
-    private void Unexpected(ClientStatement named)
+    private void OnDuplicateAccepted(ClientStatement clientStatement)
     {
         Statements.Add(Statement.Duplicate);
-        named.Owner.Add(named);
+        clientStatement.Owner.Add(clientStatement);
     }
 
-    private static bool IsAbout(in PendingRequest request, ReadOnlySpan<byte> name, Statement? statement) =>
-        (statement is not null && ReferenceEquals(statement, request.Statement ?? request.Named?.Statement))
-        || (!name.IsEmpty && request.Named is { } named && StatementName.Comparer.Equals(name, named.Name));
+    private static bool RefersTo(in PendingRequest request, ReadOnlySpan<byte> name, Statement? statement) =>
+        (statement is not null && ReferenceEquals(statement, request.Statement ?? request.ClientStatement?.Statement))
+        || (
+            !name.IsEmpty
+            && request.ClientStatement is { } clientStatement
+            && StatementName.Comparer.Equals(name, clientStatement.Name)
+        );
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Dcp.Server.Statements;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -35,61 +35,63 @@ internal enum Request : byte
 /// </summary>
 internal sealed partial class ReplyQueue
 {
-    /// <summary>Unused places are empty, so their request is <see cref="Request.None"/>.</summary>
+    /// <summary>Unused positions are empty, so their request is <see cref="Request.None"/>.</summary>
     private PendingRequest[] _ring = new PendingRequest[8];
 
     /// <summary>
-    /// The number of the oldest place. Places are numbered for the whole life of the connection, and stored in the ring
-    /// modulo its length. <see cref="PendingMarks"/> has the last place of each kind of request: if it is not before
-    /// this one, the request is unanswered.
+    /// The number of the oldest position. Positions are numbered for the whole life of the connection, and stored in
+    /// the ring modulo its length. <see cref="PendingPositions"/> has the last position of each kind of request: if it
+    /// is not before this one, the request is unanswered.
     /// </summary>
     private long _first;
     private long _end;
-    private bool _skipping;
-    private bool _copyingIn;
+    private bool _isSkippingUntilSync;
+    private bool _isInCopyIn;
     private int _syncsInCopy;
 
-    /// <summary>The number of places with an <see cref="Request.IgnoredSync"/>.</summary>
-    private int _ignored;
+    /// <summary>The number of positions with an <see cref="Request.IgnoredSync"/>.</summary>
+    private int _ignoredSyncs;
 
     /// <summary>The oldest request is a query or a function call for which only ReadyForQuery is missing.</summary>
-    private bool _isAnswered;
+    private bool _awaitsOnlyReady;
 
     /// <summary>The transaction status of the last ReadyForQuery.</summary>
     internal TransactionStatus Status { get; private set; } = TransactionStatus.Idle;
 
-    /// <summary>The present batch of the extended protocol has no Sync yet.</summary>
-    internal bool Unsynced { get; private set; }
+    /// <summary>The current batch of the extended protocol has no Sync yet.</summary>
+    internal bool HasUnsyncedBatch { get; private set; }
 
     /// <summary>
     /// The number of ReadyForQuery messages to expect is uncertain, because a Sync was sent into a COPY that then
     /// failed. No other client may use the connection before <see cref="Resynchronize"/>.
     /// </summary>
-    internal bool Doubtful { get; private set; }
+    internal bool NeedsResync { get; private set; }
 
     /// <summary>The requests of <see cref="Resynchronize"/> are not answered yet.</summary>
     internal bool IsResynchronizing { get; private set; }
 
     /// <summary>Replies are missing, or a batch is open.</summary>
-    internal bool IsBusy => _end > _first || Unsynced || _copyingIn;
+    internal bool IsBusy => _end > _first || HasUnsyncedBatch || _isInCopyIn;
 
-    /// <summary>No reply is missing and no transaction is open, so the server may be given back.</summary>
-    internal bool IsInSync => !IsBusy && !Doubtful && Status == TransactionStatus.Idle;
+    /// <summary>No reply is missing and no transaction is open, so the server may be released.</summary>
+    internal bool IsInSync => !IsBusy && !NeedsResync && Status == TransactionStatus.Idle;
 
     /// <summary>The server ignores all requests until the next Sync, or until the end of a COPY.</summary>
-    internal bool IsIgnoring => _skipping || _copyingIn;
+    internal bool IsIgnoringRequests => _isSkippingUntilSync || _isInCopyIn;
 
     /// <summary>
     /// A query follows messages of a batch without a Sync. If one of them fails, the server skips it.
     /// </summary>
     internal bool MaySkipQuery =>
-        _marks.LastStep >= _first && _marks.Sync < _marks.LastStep && _marks.LastEnd > _marks.LastStep;
+        _positions.LastBatchMessage >= _first
+        && _positions.Sync < _positions.LastBatchMessage
+        && _positions.LastBatchEnd > _positions.LastBatchMessage;
 
     /// <summary>The server's prepared statements.</summary>
     internal ServerStatements Statements { get; } = new();
 
     /// <summary>The last reply was for one of dcp's own requests.</summary>
-    internal bool WasHidden { get; private set; }
+    internal bool WasInternal { get; private set; }
 
     /// <summary>The oldest unanswered request.</summary>
     internal Request First
@@ -105,151 +107,157 @@ internal sealed partial class ReplyQueue
     /// The number of requests read in the middle of the queue. Code that does so for each message takes quadratic time
     /// in a long pipeline, and delays the reactor's other clients.
     /// </summary>
-    internal long Looks { get; private set; }
+    internal long ScanCount { get; private set; }
 
     private ref PendingRequest Oldest
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => ref Place(_first);
+        get => ref SlotAt(_first);
     }
 
     /// <summary>The number that the next request will get.</summary>
-    internal long NextNumber => _end;
+    internal long NextPosition => _end;
 
     /// <summary>The server is done with the request of this number.</summary>
-    internal bool IsPast(long number) => number < _first;
+    internal bool IsCompleted(long position) => position < _first;
 
-    /// <summary>Notes that a request has been sent.</summary>
-    internal void Sent(Request request)
+    /// <summary>Records that a request has been sent.</summary>
+    internal void OnSent(Request request)
     {
-        if (IsOwed(request, doubtsUnnamed: request == Request.Parse))
-            Next().Request = request;
+        if (TrackRequest(request, invalidatesUnnamed: request == Request.Parse))
+            Enqueue().Request = request;
     }
 
-    /// <inheritdoc cref="Sent(Request)"/>
-    internal void Sent(in PendingRequest request)
+    /// <inheritdoc cref="OnSent(Request)"/>
+    internal void OnSent(in PendingRequest request)
     {
         if (
-            !IsOwed(
+            !TrackRequest(
                 request.Request,
-                request is { Request: Request.Parse, IsChange: false, IsHidden: false, UnnamedOf: null }
+                request is { Request: Request.Parse, ChangesStatement: false, IsInternal: false, UnnamedOwner: null }
             )
         )
             return;
-        _marks.Note(request, _end);
-        Next() = request;
+        _positions.Record(request, _end);
+        Enqueue() = request;
     }
 
-    /// <summary>Marks the place of a request. False if the server will not answer it.</summary>
-    private bool IsOwed(Request request, bool doubtsUnnamed)
+    /// <summary>Marks the position of a request. False if the server will not answer it.</summary>
+    private bool TrackRequest(Request request, bool invalidatesUnnamed)
     {
         switch (request)
         {
             case Request.Sync:
-                if (_copyingIn)
+                if (_isInCopyIn)
                 {
                     // During COPY FROM STDIN, a server ignores Sync.
                     _syncsInCopy++;
                     return false;
                 }
 
-                _skipping = false;
-                _marks.Note(Request.Sync, _end);
+                _isSkippingUntilSync = false;
+                _positions.Record(Request.Sync, _end);
                 return true;
             case Request.Query:
-                if (_skipping)
+                if (_isSkippingUntilSync)
                     return false;
-                Statements.ForgetUnnamed();
-                _marks.Note(Request.Query, _end);
+                Statements.ClearUnnamed();
+                _positions.Record(Request.Query, _end);
                 return true;
             case Request.FunctionCall:
-                if (_skipping)
+                if (_isSkippingUntilSync)
                     return false;
-                _marks.Note(Request.FunctionCall, _end);
+                _positions.Record(Request.FunctionCall, _end);
                 return true;
             case Request.CopyEnd:
-                var ended = _copyingIn;
-                _copyingIn = false;
-                if (ended || _end == _first)
+                var wasInCopyIn = _isInCopyIn;
+                _isInCopyIn = false;
+                if (wasInCopyIn || _end == _first)
                     return false;
-                _marks.Note(Request.CopyEnd, _end);
+                _positions.Record(Request.CopyEnd, _end);
                 return true;
             default:
-                Unsynced = true;
-                if (doubtsUnnamed)
-                    Statements.DoubtUnnamed();
+                HasUnsyncedBatch = true;
+                if (invalidatesUnnamed)
+                    Statements.InvalidateUnnamed();
                 // After an error the server ignores everything up to the next Sync.
-                if (_skipping)
+                if (_isSkippingUntilSync)
                     return false;
-                _marks.Note(request, _end);
+                _positions.Record(request, _end);
                 return true;
         }
     }
 
-    /// <summary>Handles the complete answer to a query, which is the only request and has succeeded.</summary>
-    internal void QueryDone(TransactionStatus status)
+    /// <summary>Handles the complete response to a query, which is the only request and has succeeded.</summary>
+    internal void CompleteQuery(TransactionStatus status)
     {
         Debug.Assert(First == Request.Query && _end == _first + 1, "only one query may be unanswered");
         // A plain query has no other content.
         Oldest.Request = Request.None;
         _first++;
-        WasHidden = _isAnswered = false;
+        WasInternal = _awaitsOnlyReady = false;
         _syncsInCopy = 0;
         Status = status;
     }
 
-    /// <summary>Handles the complete answer to a batch, which has succeeded and has changed no statement.</summary>
-    internal void BatchDone(TransactionStatus status)
+    /// <summary>Handles the complete response to a batch, which has succeeded and has changed no statement.</summary>
+    internal void CompleteBatch(TransactionStatus status)
     {
         while (_first < _end)
-            Place(_first++) = default;
+            SlotAt(_first++) = default;
 
-        WasHidden = _isAnswered = Unsynced = false;
+        WasInternal = _awaitsOnlyReady = HasUnsyncedBatch = false;
         _syncsInCopy = 0;
         Status = status;
     }
 
     /// <summary>
-    /// Notes a Close and a Sync of dcp's own. Any ReadyForQuery before the reply to the Close is one of those in doubt,
-    /// and none can follow it.
+    /// Records a Close and a Sync of dcp's own. Any ReadyForQuery before the reply to the Close is one of those in
+    /// doubt, and none can follow it.
     /// </summary>
     internal void Resynchronize()
     {
-        Debug.Assert(Doubtful && !IsBusy, "only a doubt about the end of a COPY may be left");
+        Debug.Assert(NeedsResync && !IsBusy, "only a doubt about the end of a COPY may be left");
         IsResynchronizing = true;
-        Sent(new PendingRequest { Request = Request.Close, IsHidden = true });
-        Sent(new PendingRequest { Request = Request.Sync, IsHidden = true });
+        OnSent(new PendingRequest { Request = Request.Close, IsInternal = true });
+        OnSent(new PendingRequest { Request = Request.Sync, IsInternal = true });
     }
 
     internal void Reset()
     {
         Array.Clear(_ring);
         _first = _end;
-        _syncsInCopy = _ignored = 0;
-        _skipping = _copyingIn = _isAnswered = Unsynced = Doubtful = IsResynchronizing = false;
+        _syncsInCopy = _ignoredSyncs = 0;
+        _isSkippingUntilSync =
+            _isInCopyIn =
+            _awaitsOnlyReady =
+            HasUnsyncedBatch =
+            NeedsResync =
+            IsResynchronizing =
+                false;
         Status = TransactionStatus.Idle;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private ref PendingRequest Place(long number) => ref _ring[(int)number & (_ring.Length - 1)];
+    private ref PendingRequest SlotAt(long position) => ref _ring[(int)position & (_ring.Length - 1)];
 
-    private ref PendingRequest At(long place)
+    private ref PendingRequest ScanAt(long position)
     {
-        Looks++;
-        return ref Place(place);
+        ScanCount++;
+        return ref SlotAt(position);
     }
 
-    /// <summary>An empty place at the end of the queue.</summary>
-    private ref PendingRequest Next()
+    /// <summary>An empty position at the end of the queue.</summary>
+    private ref PendingRequest Enqueue()
     {
         if (_end - _first == _ring.Length)
         {
             var larger = new PendingRequest[_ring.Length * 2];
-            for (var place = _first; place < _end; place++)
-                larger[(int)place & (larger.Length - 1)] = Place(place);
+            for (var position = _first; position < _end; position++)
+                larger[(int)position & (larger.Length - 1)] = SlotAt(position);
             _ring = larger;
         }
 
-        return ref Place(_end++);
+        return ref SlotAt(_end++);
     }
 }

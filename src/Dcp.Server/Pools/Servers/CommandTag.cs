@@ -7,48 +7,48 @@ namespace Dcp.Server.Pools;
 internal static class CommandTag
 {
     /// <summary>The longest body of a tag that matters here.</summary>
-    internal const int Longest = 32;
+    internal const int MaxLength = 32;
 
     /// <summary>
     /// The tag ends with a number of rows and says nothing else, as for nearly all statements. (CockroachDB counts the
     /// rows of an IMPORT.)
     /// </summary>
-    internal static bool CountsRows(ReadOnlySpan<byte> body) =>
+    internal static bool IsRowCount(ReadOnlySpan<byte> body) =>
         body.Length > 2 && body[^2] is >= (byte)'0' and <= (byte)'9' && body[1] != (byte)'M';
 
     /// <summary>The tag says nothing about the state of the session, or of its statements.</summary>
-    internal static bool SaysNothing(ReadOnlySpan<byte> body) =>
-        CountsRows(body)
+    internal static bool IsStateless(ReadOnlySpan<byte> body) =>
+        IsRowCount(body)
         || body.SequenceEqual("BEGIN\0"u8)
         || body.SequenceEqual("CALL\0"u8)
         || body.SequenceEqual("DO\0"u8);
 
-    internal static bool TakesAllStatements(ReadOnlySpan<byte> body) =>
+    internal static bool DeallocatesAll(ReadOnlySpan<byte> body) =>
         body.SequenceEqual("DISCARD ALL\0"u8) || body.SequenceEqual("DEALLOCATE ALL\0"u8);
 
-    internal static bool DiscardsAll(ReadOnlySpan<byte> body) => body.SequenceEqual("DISCARD ALL\0"u8);
+    internal static bool IsDiscardAll(ReadOnlySpan<byte> body) => body.SequenceEqual("DISCARD ALL\0"u8);
 
-    internal static bool Deallocates(ReadOnlySpan<byte> body) => body.SequenceEqual("DEALLOCATE\0"u8);
+    internal static bool IsDeallocate(ReadOnlySpan<byte> body) => body.SequenceEqual("DEALLOCATE\0"u8);
 
     /// <summary>Earlier prepared statements may have other results now.</summary>
-    internal static bool ChangesResults(ReadOnlySpan<byte> body) =>
+    internal static bool MayChangeResultTypes(ReadOnlySpan<byte> body) =>
         body.StartsWith("ALTER "u8) || body.StartsWith("DROP "u8);
 
     /// <summary>The schema has changed: tables, functions, triggers and the like.</summary>
     internal static bool ChangesSchema(ReadOnlySpan<byte> body) =>
-        ChangesResults(body) || body.StartsWith("CREATE "u8) || body.StartsWith("IMPORT "u8);
+        MayChangeResultTypes(body) || body.StartsWith("CREATE "u8) || body.StartsWith("IMPORT "u8);
 
     /// <summary>Changes were undone, back to a savepoint or to the beginning of the transaction.</summary>
-    internal static bool RollsBack(ReadOnlySpan<byte> body) => body.SequenceEqual("ROLLBACK\0"u8);
+    internal static bool IsRollback(ReadOnlySpan<byte> body) => body.SequenceEqual("ROLLBACK\0"u8);
 
-    internal static bool Commits(ReadOnlySpan<byte> body) =>
+    internal static bool IsCommit(ReadOnlySpan<byte> body) =>
         body.SequenceEqual("COMMIT\0"u8) || body.SequenceEqual("PREPARE TRANSACTION\0"u8);
 
-    internal static bool Sets(ReadOnlySpan<byte> body) => body.SequenceEqual("SET\0"u8);
+    internal static bool IsSet(ReadOnlySpan<byte> body) => body.SequenceEqual("SET\0"u8);
 
-    internal static bool Resets(ReadOnlySpan<byte> body) => body.SequenceEqual("RESET\0"u8);
+    internal static bool IsReset(ReadOnlySpan<byte> body) => body.SequenceEqual("RESET\0"u8);
 
     /// <summary>Settings may have been reset.</summary>
     internal static bool ResetsSettings(ReadOnlySpan<byte> body) =>
-        body.SequenceEqual("DISCARD ALL\0"u8) || Resets(body);
+        body.SequenceEqual("DISCARD ALL\0"u8) || IsReset(body);
 }

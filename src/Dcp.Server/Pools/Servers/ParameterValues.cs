@@ -22,12 +22,12 @@ internal sealed class ParameterValues
     /// </summary>
     internal const string PoolerVersion = "pgbouncer.version",
         PoolerMode = "pgbouncer.pool_mode",
-        PoolerStatements = "pgbouncer.max_prepared_statements";
+        PoolerMaxStatements = "pgbouncer.max_prepared_statements";
 
     /// <summary>
-    /// Parameters that servers report, but that are facts and not settings. They are never set and never compared.
+    /// Parameters that servers report, but that are read-only. They are never set and never compared.
     /// </summary>
-    private static readonly string[] s_facts =
+    private static readonly string[] s_readOnly =
     [
         "server_version",
         "server_encoding",
@@ -39,11 +39,11 @@ internal sealed class ParameterValues
         "scram_iterations",
         PoolerVersion,
         PoolerMode,
-        PoolerStatements,
+        PoolerMaxStatements,
     ];
 
     /// <summary>Parameters whose values are not case-sensitive.</summary>
-    private static readonly string[] s_anyCase =
+    private static readonly string[] s_caseInsensitive =
     [
         "client_encoding",
         "DateStyle",
@@ -52,29 +52,29 @@ internal sealed class ParameterValues
         "IntervalStyle",
     ];
 
-    private static long s_made;
+    private static long s_nextSequence;
 
     private readonly KeyValuePair<string, string>[] _items;
 
     /// <summary>
-    /// The place of this set in the order of creation. Of two sets, the older one has the smaller number.
+    /// The position of this set in the order of creation. Of two sets, the older one has the smaller number.
     /// </summary>
-    private readonly long _number = Interlocked.Increment(ref s_made);
+    private readonly long _sequence = Interlocked.Increment(ref s_nextSequence);
 
     /// <summary>
     /// Unsure until they are needed. Not nullable, because another reactor could see the flag without the value.
     /// </summary>
-    private SqlRules _rules = SqlRules.Unsure;
+    private LexerRules _rules = LexerRules.Uncertain;
 
     /// <summary>The last result of <see cref="WithAll"/>, which clients with the same settings share.</summary>
-    private Tuple<ParameterValues, ParameterValues>? _merged;
+    private Tuple<ParameterValues, ParameterValues>? _lastMerge;
 
     private ParameterValues(KeyValuePair<string, string>[] items) => _items = items;
 
     internal int Count => _items.Length;
 
     /// <summary>The rules by which a session with these parameters reads texts.</summary>
-    internal SqlRules Rules => _rules is var known and not SqlRules.Unsure ? known : _rules = FindRules();
+    internal LexerRules Rules => _rules is var cached and not LexerRules.Uncertain ? cached : _rules = ComputeRules();
 
     internal string? this[string name]
     {
@@ -97,10 +97,10 @@ internal sealed class ParameterValues
 
     internal IEnumerable<string> Names => _items.Select(item => item.Key);
 
-    internal static ParameterValues Of(IEnumerable<KeyValuePair<string, string>> items) =>
+    internal static ParameterValues From(IEnumerable<KeyValuePair<string, string>> items) =>
         items.Aggregate(Empty, (values, item) => values.With(item.Key, item.Value));
 
-    internal static bool IsFact(string name) => Array.Exists(s_facts, fact => NamesEqual(fact, name));
+    internal static bool IsReadOnly(string name) => Array.Exists(s_readOnly, readOnly => NamesEqual(readOnly, name));
 
     /// <summary>The set with one changed value; the same object if it already has that value.</summary>
     internal ParameterValues With(string name, string value)
@@ -125,10 +125,10 @@ internal sealed class ParameterValues
         if (Count == 0 || other.Count == 0)
             return Count == 0 ? other : this;
 
-        if (_merged is not { } known || !ReferenceEquals(known.Item1, other))
-            _merged = known = new(other, Merge(other));
+        if (_lastMerge is not { } cached || !ReferenceEquals(cached.Item1, other))
+            _lastMerge = cached = new(other, Merge(other));
 
-        return known.Item2;
+        return cached.Item2;
     }
 
     /// <summary>Separate from <see cref="WithAll"/>, which would allocate the closure at every call.</summary>
@@ -145,11 +145,11 @@ internal sealed class ParameterValues
     internal ParameterValues Without(string name) =>
         this[name] is null ? this : new ParameterValues(Array.FindAll(_items, item => !NamesEqual(item.Key, name)));
 
-    /// <summary>The parameters that <paramref name="which"/> selects.</summary>
-    internal ParameterValues Where(Predicate<string> which) =>
-        Array.TrueForAll(_items, item => which(item.Key))
+    /// <summary>The parameters that <paramref name="predicate"/> selects.</summary>
+    internal ParameterValues Where(Predicate<string> predicate) =>
+        Array.TrueForAll(_items, item => predicate(item.Key))
             ? this
-            : new ParameterValues(Array.FindAll(_items, item => which(item.Key)));
+            : new ParameterValues(Array.FindAll(_items, item => predicate(item.Key)));
 
     /// <summary>Both sets have the same parameters with the same values, in any order.</summary>
     internal bool Matches(ParameterValues other)
@@ -170,38 +170,38 @@ internal sealed class ParameterValues
         return true;
     }
 
-    internal bool Has(string name, string value) => this[name] is { } own && ValuesEqual(name, own, value);
+    internal bool Has(string name, string value) => this[name] is { } current && ValuesEqual(name, current, value);
 
-    /// <param name="place">The likely place: sets are made from each other, and share their order and their
+    /// <param name="indexHint">The likely position: sets are made from each other, and share their order and their
     /// texts.</param>
-    private bool Has(KeyValuePair<string, string> item, int place)
+    private bool Has(KeyValuePair<string, string> item, int indexHint)
     {
         var value =
-            place < _items.Length && ReferenceEquals(_items[place].Key, item.Key)
-                ? _items[place].Value
+            indexHint < _items.Length && ReferenceEquals(_items[indexHint].Key, item.Key)
+                ? _items[indexHint].Value
                 : this[item.Key];
         return value is not null && ValuesEqual(item.Key, item.Value, value);
     }
 
-    private SqlRules FindRules() =>
-        (this[SettingNames.Strings] is "off" ? SqlRules.Backslashes : SqlRules.Standard)
+    private LexerRules ComputeRules() =>
+        (this[SettingNames.StandardStrings] is "off" ? LexerRules.BackslashEscapes : LexerRules.Standard)
         | this[SettingNames.Encoding]?.ToUpperInvariant() switch
         {
-            null or "UTF8" or "UTF-8" or "UNICODE" => SqlRules.Standard,
-            "SJIS" or "SHIFT_JIS_2004" => SqlRules.OtherEncoding | SqlRules.TwoBytes | SqlRules.ShiftJis,
-            "BIG5" or "GBK" or "GB18030" or "UHC" or "JOHAB" => SqlRules.OtherEncoding | SqlRules.TwoBytes,
-            _ => SqlRules.OtherEncoding,
+            null or "UTF8" or "UTF-8" or "UNICODE" => LexerRules.Standard,
+            "SJIS" or "SHIFT_JIS_2004" => LexerRules.NonUtf8 | LexerRules.AsciiUnsafe | LexerRules.ShiftJis,
+            "BIG5" or "GBK" or "GB18030" or "UHC" or "JOHAB" => LexerRules.NonUtf8 | LexerRules.AsciiUnsafe,
+            _ => LexerRules.NonUtf8,
         };
 
     /// <summary>
     /// The object to keep for two sets that match. If they are spelled the same, it is the older one, so that all equal
-    /// sets become one object, whatever the order of comparisons. Otherwise it is <paramref name="theirs"/>, which has
+    /// sets become one object, whatever the order of comparisons. Otherwise it is <paramref name="second"/>, which has
     /// the database's spelling.
     /// </summary>
-    internal static ParameterValues Common(ParameterValues ours, ParameterValues theirs) =>
-        ours._number < theirs._number && ours.IsSpelledAs(theirs) ? ours : theirs;
+    internal static ParameterValues Canonicalize(ParameterValues first, ParameterValues second) =>
+        first._sequence < second._sequence && first.EqualsExactly(second) ? first : second;
 
-    private bool IsSpelledAs(ParameterValues other)
+    private bool EqualsExactly(ParameterValues other)
     {
         foreach (var (name, value) in _items)
         {
@@ -223,7 +223,8 @@ internal sealed class ParameterValues
 
     private static bool ValuesEqual(string name, string a, string b) =>
         string.Equals(a, b, StringComparison.Ordinal)
-        || (string.Equals(a, b, StringComparison.OrdinalIgnoreCase) && IsOfAnyCase(name));
+        || (string.Equals(a, b, StringComparison.OrdinalIgnoreCase) && IsCaseInsensitive(name));
 
-    private static bool IsOfAnyCase(string name) => Array.Exists(s_anyCase, known => NamesEqual(known, name));
+    private static bool IsCaseInsensitive(string name) =>
+        Array.Exists(s_caseInsensitive, cached => NamesEqual(cached, name));
 }

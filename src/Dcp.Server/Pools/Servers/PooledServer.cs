@@ -1,13 +1,13 @@
-using Dcp.Server.Metrics;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// A server as its pool's decisions see it, without the connection. <see cref="PoolState"/> reads it under the pool's
-/// lock.
+/// A server as its pool's decisions see it, without the connection. <see cref="PoolScheduler"/> reads it under the
+/// pool's lock.
 /// </summary>
-internal abstract class PooledServer : Linked<PooledServer>
+internal abstract class PooledServer : IntrusiveNode<PooledServer>
 {
     /// <summary>The number of this connection. Unique in the process.</summary>
     internal long Id { get; init; }
@@ -15,13 +15,13 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// <summary>
     /// The startup parameters of a server that serves a single client, and is closed after it; otherwise null.
     /// </summary>
-    internal IReadOnlyList<KeyValuePair<string, string>>? Startup { get; init; }
+    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartup { get; init; }
 
     /// <summary>
-    /// The server serves a single client, and takes no place in the pool, because the client already had it in another
+    /// The server serves a single client, and takes no slot in the pool, because the client already had it in another
     /// process.
     /// </summary>
-    internal bool IsBeyondSize { get; init; }
+    internal bool IsInherited { get; init; }
 
     /// <summary>
     /// The server listens to notifications for all clients of the database, and runs no queries for them.
@@ -29,10 +29,10 @@ internal abstract class PooledServer : Linked<PooledServer>
     internal bool IsListening { get; init; }
 
     internal ServerKind Kind =>
-        Startup is null ? ServerKind.Shared
+        DedicatedStartup is null ? ServerKind.Shared
         : IsListening ? ServerKind.Listening
-        : IsBeyondSize ? ServerKind.Beyond
-        : ServerKind.Own;
+        : IsInherited ? ServerKind.Inherited
+        : ServerKind.Dedicated;
 
     /// <summary>
     /// The server's state, which is the list that contains it. Only <see cref="ServerLists.Move"/> changes it.
@@ -40,10 +40,10 @@ internal abstract class PooledServer : Linked<PooledServer>
     internal ServerState State { get; set; }
 
     /// <summary>The server runs the check query. If that succeeds, a waiting client gets the server.</summary>
-    internal bool IsChecked { get; set; }
+    internal bool IsBeingChecked { get; set; }
 
     /// <summary>Index of the reactor on which the pool last had the server.</summary>
-    internal int Home { get; set; }
+    internal int ReactorIndex { get; set; }
 
     /// <summary>The connection is alive and in sync, and has no unread bytes.</summary>
     internal abstract bool IsUsable { get; }
@@ -52,7 +52,7 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// The target that counts this connection; null before its login and after its end. Set without a lock; any thread
     /// may read it.
     /// </summary>
-    internal Member? Member { get; set; }
+    internal TargetState? TargetState { get; set; }
 
     /// <summary>The time of the login, as a timestamp.</summary>
     internal long ConnectedAt { get; set; }
@@ -60,7 +60,7 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// <summary>
     /// Its standby has reported a position after the server's login, so it has not restarted unnoticed.
     /// </summary>
-    internal bool IsVouchedFor { get; set; }
+    internal bool IsLagVerified { get; set; }
 
     /// <summary>The server has run queries of clients.</summary>
     internal bool HasServed { get; set; }
@@ -69,37 +69,37 @@ internal abstract class PooledServer : Linked<PooledServer>
     /// The time at which the pool gave the server to a client; null if the server has none, or that client has given
     /// up.
     /// </summary>
-    internal long? LentAt { get; set; }
+    internal long? LeasedAt { get; set; }
 
     internal long IdleSince { get; set; }
 
     /// <summary>The time of the last request that it received while it owed nothing.</summary>
-    internal long AskedAt { get; set; }
+    internal long LastRequestAt { get; set; }
 
     /// <summary>
-    /// The time since which the database may have been waiting for a request. The time of the last answer is less
-    /// reliable, because on a busy machine the answer may have stayed unread for a while.
+    /// The time since which the database may have been waiting for a request. The time of the last response is less
+    /// reliable, because on a busy machine the response may have stayed unread for a while.
     /// </summary>
-    internal long QuietSince => Math.Max(AskedAt, ConnectedAt);
+    internal long QuietSince => Math.Max(LastRequestAt, ConnectedAt);
 
-    /// <summary>The place in the order in which servers became idle.</summary>
-    internal long IdleNumber { get; set; }
+    /// <summary>The position in the order in which servers became idle.</summary>
+    internal long IdleSequence { get; set; }
 
     /// <summary>
     /// The reason to close the server when it comes back, such as a changed configuration or a pause; null if it may
     /// stay. Any thread.
     /// </summary>
-    internal string? CloseNeeded { get; set; }
+    internal string? CloseReason { get; set; }
 
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
-    internal int CancelsUnderWay { get; set; }
+    internal int PendingCancels { get; set; }
 
     /// <summary>The server could run a request of a client with these parameters as it is.</summary>
-    internal virtual bool Has(ParameterValues parameters) => true;
+    internal virtual bool MatchesParameters(ParameterValues parameters) => true;
 
     /// <summary>The server's own part of the pool's lifetime.</summary>
-    internal long ShareOf(long lifetime, int jitter) =>
-        jitter == 0 ? lifetime : (long)(lifetime * (1 - (jitter / 100.0 * ConnectionIds.PlaceOf(Id))));
+    internal long GetJitteredLifetime(long lifetime, int jitter) =>
+        jitter == 0 ? lifetime : (long)(lifetime * (1 - (jitter / 100.0 * ConnectionIds.GetJitter(Id))));
 }
 
 /// <summary>The use of a server, which decides the limits that apply to it.</summary>
@@ -112,11 +112,11 @@ internal enum ServerKind
     /// For one client from its login to its end (replication), whose stream no other client can continue. Counts like
     /// any other.
     /// </summary>
-    Own,
+    Dedicated,
 
     /// <summary>For all clients that listen to notifications. The pool's size does not count it.</summary>
     Listening,
 
     /// <summary>For one client that already had it in another process. The pool's size does not count it.</summary>
-    Beyond,
+    Inherited,
 }

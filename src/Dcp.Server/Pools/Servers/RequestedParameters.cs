@@ -16,7 +16,7 @@ internal sealed record RequestedParameters(
             .Names.Where(name => Defaults[name] is not null)
             .Aggregate(Defaults, (values, name) => values.With(name, Overrides[name]!));
 
-    internal bool IsOf(IReadOnlyList<KeyValuePair<string, string>> requested)
+    internal bool Matches(IReadOnlyList<KeyValuePair<string, string>> requested)
     {
         if (Requested.Count != requested.Count)
             return false;

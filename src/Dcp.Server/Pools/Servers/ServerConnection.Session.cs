@@ -1,6 +1,6 @@
 using Dcp.Server.Config;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 using Dcp.Server.Targets;
 using Dcp.Wire;
 
@@ -15,7 +15,7 @@ internal sealed partial class ServerConnection
     internal ParameterValues Overrides { get; set; } = ParameterValues.Empty;
 
     /// <summary>The overrides that connect_query and login triggers have made. Every client begins with them.</summary>
-    internal ParameterValues Own { get; set; } = ParameterValues.Empty;
+    internal ParameterValues ConnectQueryParameters { get; set; } = ParameterValues.Empty;
 
     /// <summary>The last values that the server has reported, whether they are set or defaults.</summary>
     internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
@@ -28,58 +28,60 @@ internal sealed partial class ServerConnection
 
     internal SettingDefaults Defaults { get; }
 
-    /// <summary>The custom settings that are defined here, as bits of <see cref="CustomNames.BitOf"/>.</summary>
-    internal ulong DefinedNames { get; set; }
+    /// <summary>
+    /// The custom settings that are defined here, as bits of <see cref="CustomSettingNames.GetBit"/>.
+    /// </summary>
+    internal ulong DefinedCustomSettings { get; set; }
 
     /// <summary>The <see cref="LogicalClock"/> when the database last checked the session's role.</summary>
     internal long RoleSetAt { get; set; }
 
-    internal void LoggedIn(
-        IReadOnlyList<KeyValuePair<string, string>> welcome,
+    internal void OnLoggedIn(
+        IReadOnlyList<KeyValuePair<string, string>> loginParameters,
         int processId,
         ReadOnlyMemory<byte> cancelKey
     )
     {
-        Welcome = welcome;
-        _detectedDialect = WelcomeValue("crdb_version") is null ? Dialect.PostgreSql : Dialect.CockroachDb;
+        LoginParameters = loginParameters;
+        _detectedDialect = GetLoginParameter("crdb_version") is null ? Dialect.PostgreSql : Dialect.CockroachDb;
         ProcessId = processId;
         CancelKey = cancelKey;
         ConnectedAt = Reactor.Now;
-        Superuser = WelcomeValue(ParameterValues.Superuser);
-        InRecovery = WelcomeValue(TargetRole.Recovery) is { } recovery ? recovery == "on" : null;
+        Superuser = GetLoginParameter(ParameterValues.Superuser);
+        InRecovery = GetLoginParameter(TargetRole.InHotStandby) is { } recovery ? recovery == "on" : null;
         Reported = Defaults.Reported = ParameterValues
-            .Of(welcome)
-            .Where(name => !ParameterValues.IsFact(name) && Dialect.ReportsChangesOf(name));
+            .From(loginParameters)
+            .Where(name => !ParameterValues.IsReadOnly(name) && Dialect.ReportsChangesOf(name));
     }
 
     /// <summary>
-    /// Notes that the host has the required role and clients may use the server. New clients receive the parameters
+    /// Records that the host has the required role and clients may use the server. New clients receive the parameters
     /// that it has reported.
     /// </summary>
-    internal void Accepted()
+    internal void OnAccepted()
     {
         // If the login began before the host or login changed, this may be a server of another database.
-        if (Startup is not null || CloseNeeded is not null)
+        if (DedicatedStartup is not null || CloseReason is not null)
             return;
 
-        if (!HasServed && Member is not null)
-            Pool.OutdatedDefaults.Check(this, Member);
+        if (!HasServed && TargetState is not null)
+            Pool.OutdatedDefaults.Check(this, TargetState);
 
-        Pool.Learn(this);
+        Pool.RecordLoginParameters(this);
     }
 
-    /// <summary>Notes that the session has no state of any client any more, except for sequence values.</summary>
-    internal void Cleaned()
+    /// <summary>Records that the session has no state of any client any more, except for sequence values.</summary>
+    internal void OnReset()
     {
-        Overrides = Own;
-        ReportsAreExplained();
-        Dirt = Dirt.None;
-        Prepared = PreparedTexts.Empty;
+        Overrides = ConnectQueryParameters;
+        UpdateDefaultsFromReports();
+        DirtyState = DirtyState.None;
+        SqlPrepared = SqlPreparedStatements.Empty;
         Channels = ChannelSet.Empty;
     }
 
-    /// <summary>Notes that these steps give the server these overrides.</summary>
-    internal void Restored(ParameterValues overrides, List<RestoreStep> steps)
+    /// <summary>Records that these steps give the server these overrides.</summary>
+    internal void OnSettingsRestored(ParameterValues overrides, List<RestoreStep> steps)
     {
         Overrides = overrides;
         if (steps is [.., { Sql: null, Name: { } last }] && ParameterValues.IsRole(last))
@@ -93,15 +95,15 @@ internal sealed partial class ServerConnection
             .Aggregate(overrides, (values, step) => values.With(step.Name!, Reported[step.Name!]!));
 
     /// <summary>The reported value follows from these overrides and the defaults.</summary>
-    internal bool IsExplained(string name, ParameterValues overrides) =>
+    internal bool MatchesReported(string name, ParameterValues overrides) =>
         Reported.Has(name, overrides[name] ?? Defaults.Reported[name]!);
 
     /// <summary>The same for all reported values.</summary>
-    internal bool IsExplained(ParameterValues overrides)
+    internal bool MatchesReported(ParameterValues overrides)
     {
         foreach (var (name, _) in Defaults.Reported.Items)
         {
-            if (!IsExplained(name, overrides))
+            if (!MatchesReported(name, overrides))
                 return false;
         }
 
@@ -109,10 +111,10 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>
-    /// Notes that the overrides are certainly complete. Any other reported value is a default, which a reload of the
+    /// Records that the overrides are certainly complete. Any other reported value is a default, which a reload of the
     /// database's configuration may have changed.
     /// </summary>
-    internal void ReportsAreExplained()
+    internal void UpdateDefaultsFromReports()
     {
         HasNewReports = false;
         var before = Defaults.Reported;
@@ -122,15 +124,17 @@ internal sealed partial class ServerConnection
                 Defaults.Reported = Defaults.Reported.With(name, Reported[name]!);
         }
 
-        if (!ReferenceEquals(before, Defaults.Reported) && Pool.Welcome.Count > 0)
-            Pool.LearnDefaults(Defaults.Reported);
+        if (!ReferenceEquals(before, Defaults.Reported) && Pool.LoginParameters.Count > 0)
+            Pool.UpdateDefaults(Defaults.Reported);
     }
 
-    /// <summary>Drops a reply to one of <see cref="Unqueued"/>. False if that statement has failed.</summary>
-    internal bool SkipUnqueued(BackendCode code)
+    /// <summary>
+    /// Drops a reply to one of <see cref="PendingPrependedResponses"/>. False if that statement has failed.
+    /// </summary>
+    internal bool TrySkipPrependedResponse(BackendCode code)
     {
         if (code == BackendCode.CommandComplete)
-            Unqueued--;
+            PendingPrependedResponses--;
 
         return code
             is BackendCode.ParseComplete
@@ -142,29 +146,30 @@ internal sealed partial class ServerConnection
                 or BackendCode.NotificationResponse;
     }
 
-    internal override bool Has(ParameterValues parameters) => Dirt == Dirt.None && parameters.Matches(Overrides);
+    internal override bool MatchesParameters(ParameterValues parameters) =>
+        DirtyState == DirtyState.None && parameters.Matches(Overrides);
 
-    /// <summary>Notes a parameter that the server has reported.</summary>
-    internal void Follow(string name, string value)
+    /// <summary>Records a parameter that the server has reported.</summary>
+    internal void OnParameterStatus(string name, string value)
     {
         if (name == ParameterValues.Superuser)
             Superuser = value;
-        if (name == TargetRole.Recovery)
+        if (name == TargetRole.InHotStandby)
         {
             InRecovery = value == "on";
             // Posted, because the server may now be closed, which must not happen while its message is being read.
-            Reactor.Post(() => DatabaseTargets.Heard(this));
+            Reactor.Post(() => DatabaseTargets.OnRoleReported(this));
         }
 
-        if (!ParameterValues.IsFact(name))
+        if (!ParameterValues.IsReadOnly(name))
             (Reported, HasNewReports) = (Reported.With(name, value), true);
     }
 
-    /// <summary>Notes a RESET. Overrides that the server does not report may or may not be left.</summary>
-    internal void DoubtUnreported() =>
+    /// <summary>Records a RESET. Overrides that the server does not report may or may not be left.</summary>
+    internal void InvalidateUnreported() =>
         Overrides = Overrides.WithUnknown(Overrides.Names.Where(name => !IsReported(name)));
 
-    /// <summary>The server reports changes of this setting. Facts are not settings.</summary>
+    /// <summary>The server reports changes of this setting. Read-only parameters are not settings.</summary>
     internal bool IsReported(string name) => Defaults.Reported[name] is not null;
 
     private Dialect _detectedDialect = Dialect.PostgreSql;
@@ -173,12 +178,12 @@ internal sealed partial class ServerConnection
     internal Dialect Dialect =>
         Pool.Database.Config is { Flavor: not Flavor.Auto } entry ? entry.Dialect : _detectedDialect;
 
-    /// <summary>The value of a parameter that the server reported at its login, including facts.</summary>
-    internal string? WelcomeValue(string name)
+    /// <summary>The value of a parameter that the server reported at its login, including read-only ones.</summary>
+    internal string? GetLoginParameter(string name)
     {
-        foreach (var item in Welcome)
+        foreach (var item in LoginParameters)
         {
-            if (SettingNames.Is(item.Key, name))
+            if (SettingNames.AreEqual(item.Key, name))
                 return item.Value;
         }
 
@@ -204,11 +209,11 @@ internal sealed partial class ServerConnection
     internal void CloseStatement(Statement statement)
     {
         FrontendMessages.WriteClose(Connection!, ObjectKind.Statement, statement.ServerName);
-        Replies.Sent(
+        Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Close,
-                IsHidden = true,
+                IsInternal = true,
                 Statement = statement,
             }
         );

@@ -1,10 +1,10 @@
 using System.Net;
 using Dcp.Net;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -16,13 +16,13 @@ namespace Dcp.Server.Pools;
 internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 {
     /// <summary>PgBouncer's words for a server that has ended without a reason.</summary>
-    internal const string Crashed = "server conn crashed?";
+    internal const string CrashedMessage = "server conn crashed?";
 
-    /// <summary>The value of <see cref="SequencesOf"/> after several clients, or unknown ones.</summary>
+    /// <summary>The value of <see cref="SequenceOwnerId"/> after several clients, or unknown ones.</summary>
     internal const long SeveralClients = -1;
 
     private readonly Reactor _firstReactor;
-    private string? _cutFor;
+    private string? _abortReason;
 
     internal ServerConnection(Pool pool, Reactor reactor)
     {
@@ -36,7 +36,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal Pool Pool { get; }
 
     /// <summary>The only address that it may connect to; null for any of its database's.</summary>
-    internal EndPoint? OnlyAt { get; init; }
+    internal EndPoint? RequiredEndPoint { get; init; }
 
     internal Reactor Reactor => Connection?.Reactor ?? _firstReactor;
 
@@ -57,48 +57,50 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ServerStatements Statements => Replies.Statements;
 
     /// <summary>The statements that clients have prepared by SQL, as they are on this server now.</summary>
-    internal PreparedTexts Prepared { get; set; } = PreparedTexts.Empty;
+    internal SqlPreparedStatements SqlPrepared { get; set; } = SqlPreparedStatements.Empty;
 
     /// <summary>
     /// The id of the only client that has used the server since its last DISCARD SEQUENCES, and so may have taken
     /// values from sequences; 0 for none, or <see cref="SeveralClients"/>.
     /// </summary>
-    internal long SequencesOf { get; set; }
+    internal long SequenceOwnerId { get; set; }
 
     /// <summary>The id of the last client that may have taken a value from a sequence here.</summary>
-    internal long LastWriter { get; set; }
+    internal long LastSequenceUserId { get; set; }
 
     /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
-    internal bool HasUsedTemporary { get; set; }
+    internal bool HasUsedTempTables { get; set; }
 
     /// <summary>The channels that the server listens to.</summary>
     internal ChannelSet Channels { get; set; } = ChannelSet.Empty;
 
     /// <summary>State that no query shows, and that has to be removed before the next client's request.</summary>
-    internal Dirt Dirt { get; set; }
+    internal DirtyState DirtyState { get; set; }
 
     /// <summary>The login and the id of the last client that has run a request here; null before the first.</summary>
     internal string? LastLogin { get; set; }
 
-    internal long LastClient { get; set; }
+    internal long LastClientId { get; set; }
 
     /// <summary>The number of dcp's own statements whose replies come before those in <see cref="Replies"/>.</summary>
-    internal int Unqueued { get; set; }
+    internal int PendingPrependedResponses { get; set; }
 
     /// <summary>
     /// Those statements may have changed parameters that the server reports. It does so with the next ReadyForQuery,
     /// together with the changes by the client's own request.
     /// </summary>
-    internal bool OwesReports { get; set; }
+    internal bool AwaitsParameterStatus { get; set; }
 
     /// <summary>
     /// Called with the body of each notification that arrives while no relay reads from the server; null if no client
     /// listens.
     /// </summary>
-    internal NotificationReader? Notified { get; set; }
+    internal NotificationReader? OnNotification { get; set; }
 
-    /// <summary>All parameters that the server reported at its login, including facts, in their order.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> Welcome { get; private set; } = [];
+    /// <summary>
+    /// All parameters that the server reported at its login, including read-only ones, in their order.
+    /// </summary>
+    internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters { get; private set; } = [];
 
     /// <summary>The last reported value of is_superuser, which depends on the role; null if there was none.</summary>
     internal string? Superuser { get; private set; }
@@ -119,34 +121,37 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal long RequestedAt { get; set; }
 
     /// <summary>The id of the client that uses the server, for the console; 0 for none.</summary>
-    internal long LinkedTo { get; set; }
+    internal long LinkedClientId { get; set; }
 
     internal override bool IsUsable =>
-        Connection is { IsAlive: true } connection && connection.Input.IsEmpty && Replies.IsInSync && Unqueued == 0;
-
-    /// <summary>dcp can send a question of its own, whatever the transaction.</summary>
-    internal bool IsQuiet =>
         Connection is { IsAlive: true } connection
         && connection.Input.IsEmpty
-        && Replies is { IsBusy: false, Doubtful: false };
+        && Replies.IsInSync
+        && PendingPrependedResponses == 0;
+
+    /// <summary>dcp can send a query of its own, whatever the transaction.</summary>
+    internal bool CanRunQuery =>
+        Connection is { IsAlive: true } connection
+        && connection.Input.IsEmpty
+        && Replies is { IsBusy: false, NeedsResync: false };
 
     /// <summary>Another process could take over the server now: no data is in transit in either direction.</summary>
-    internal bool IsReadyToLeave =>
+    internal bool IsReadyForTransfer =>
         IsUsable
-        && Dirt == Dirt.None
-        && Startup is null
+        && DirtyState == DirtyState.None
+        && DedicatedStartup is null
         && Channels.IsEmpty
-        && CloseNeeded is null
-        && CancelsUnderWay == 0
-        && Connection is { Unsent: 0 } quiet
-        && Pool.Set.CanDepart(quiet);
+        && CloseReason is null
+        && PendingCancels == 0
+        && Connection is { UnsentBytes: 0 } connection
+        && Pool.Set.CanTransfer(connection);
 
-    /// <summary>Notes the client that uses the server from now on, and the time of its request.</summary>
-    internal void Link(long client, long requestedAt)
+    /// <summary>Records the client that uses the server from now on, and the time of its request.</summary>
+    internal void Link(long clientId, long requestedAt)
     {
-        (LinkedTo, RequestedAt) = (client, requestedAt);
-        if (SequencesOf != client)
-            SequencesOf = SequencesOf == 0 ? client : SeveralClients;
+        (LinkedClientId, RequestedAt) = (clientId, requestedAt);
+        if (SequenceOwnerId != clientId)
+            SequenceOwnerId = SequenceOwnerId == 0 ? clientId : SeveralClients;
     }
 
     /// <summary>Drops notifications that arrived between two clients and are for neither.</summary>
@@ -154,11 +159,12 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     {
         if (Channels.IsEmpty || Connection is not { Input.IsEmpty: false })
             return;
-        _ = UnaskedMessages.Read(this);
+        _ = AsyncMessages.Drain(this);
     }
 
     /// <summary>dcp's own address of the connection, for the log.</summary>
-    internal string LocalAddress => Addresses.Text(Connection?.LocalEndPoint, Environment.ProcessId, Target?.Port ?? 0);
+    internal string LocalAddress =>
+        AddressFormatter.Format(Connection?.LocalEndPoint, Environment.ProcessId, Target?.Port ?? 0);
 
     internal IConnectionOwner? Owner
     {
@@ -167,10 +173,10 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     /// <summary><c>S-0x2a: db/user@1.2.3.4:5678</c>, as PgBouncer names a server in its log.</summary>
     internal string LogName =>
-        $"S-0x{Id:x}: {Pool.Database.Name}/{Pool.User.Name}@{Addresses.Text(EndPoint, ProcessId, Target?.Port ?? 0)}";
+        $"S-0x{Id:x}: {Pool.Database.Name}/{Pool.User.Name}@{AddressFormatter.Format(EndPoint, ProcessId, Target?.Port ?? 0)}";
 
-    /// <summary>Notes the new network connection. The login follows.</summary>
-    internal void Opened(Connection connection, Target target, EndPoint endPoint, string tls)
+    /// <summary>Records the new network connection. The login follows.</summary>
+    internal void OnConnected(Connection connection, Target target, EndPoint endPoint, string tls)
     {
         Connection = connection;
         Replies.Reset();
@@ -180,30 +186,30 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     /// <summary>
-    /// Notes that the server comes from another process, with its age and these <see cref="Parameters"/>.
+    /// Records that the server comes from another process, with its age and these <see cref="Parameters"/>.
     /// </summary>
-    internal void TakenOver(TimeSpan age, ParameterValues parameters)
+    internal void OnTakenOver(TimeSpan age, ParameterValues parameters)
     {
         ConnectedAt -= Reactor.ToTicks(age);
         Reported = Reported.Names.Aggregate(Reported, (values, name) =>
             values.With(name, parameters[name] ?? values[name]!)
         );
         Overrides = parameters.Where(name => parameters[name] != Defaults.Reported[name]);
-        HasServed = HasUsedTemporary = true;
-        LastLogin = Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.IsAlwaysCleaned ? "" : null;
-        Statements.DoubtUnnamed();
+        HasServed = HasUsedTempTables = true;
+        LastLogin = Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.ResetsBetweenClients ? "" : null;
+        Statements.InvalidateUnnamed();
     }
 
     /// <summary>The target stops counting this server.</summary>
-    internal void GiveMember()
+    internal void ReleaseTarget()
     {
-        if (Member is { } member)
-            TargetSet.Give(member);
-        Member = null;
+        if (TargetState is { } targetState)
+            TargetSet.Release(targetState);
+        TargetState = null;
     }
 
     /// <summary>Makes the server its own owner while it is idle, so that its end is noticed at once.</summary>
-    internal void Rest() => Connection!.Owner = this;
+    internal void WatchWhileIdle() => Connection!.Owner = this;
 
     /// <summary>
     /// Reads the server's last message before it is closed. If its node drains, no client must get another server of
@@ -212,18 +218,18 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal void ReadShutdownError()
     {
         if (Connection is { IsClosed: false, Input.IsEmpty: false } && Replies.IsInSync)
-            _ = UnaskedMessages.Read(this);
-        if (!HasSentShutdown || !Dialect.DrainsNodes || Member is not { } member)
+            _ = AsyncMessages.Drain(this);
+        if (!HasSentShutdown || !Dialect.DrainsNodes || TargetState is not { } targetState)
             return;
         HasSentShutdown = false;
-        Pool.Database.Targets?.HostShutsDown(member);
+        Pool.Database.Targets?.OnHostShutdown(targetState);
     }
 
     /// <summary>Closes the connection, with a Terminate message where possible. The pool calls this.</summary>
     internal void Close(string reason)
     {
         Pool.Set.Log.ServerClosed(LogName, reason, (long)Reactor.Elapsed(StartedAt, Reactor.Now).TotalSeconds);
-        GiveMember();
+        ReleaseTarget();
         if (Connection is null)
             return;
         if (Connection.IsAlive && !Replies.IsBusy)
@@ -238,32 +244,33 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     /// <summary>Breaks the connection while a client uses it. The client then finds it lost.</summary>
-    internal void Cut(string reason)
+    internal void Abort(string reason)
     {
-        _cutFor = reason;
-        Connection?.Break();
+        _abortReason = reason;
+        Connection?.MarkBroken();
     }
 
     /// <summary>The error for a client whose server closed the connection without a message.</summary>
-    internal ErrorFields Loss =>
+    internal ErrorFields ConnectionLostError =>
         ErrorFields.Fatal(
             // PostgreSQL's error for a primary that is shut down because another one replaces it.
-            _cutFor == Fate.Replaced
+            _abortReason == DrainDecision.Replaced
                 ? SqlState.AdminShutdown
                 : SqlState.ConnectionFailure,
-            _cutFor is { } reason ? $"server connection closed: {reason}" : Crashed
+            _abortReason is { } reason ? $"server connection closed: {reason}" : CrashedMessage
         );
 
     /// <summary>
-    /// Handles data that arrives while the server is idle. Only messages that a server may send unasked are allowed.
+    /// Handles data that arrives while the server is idle. Only messages that a server may send asynchronously are
+    /// allowed.
     /// </summary>
     void IConnectionOwner.OnActivity(Connection connection)
     {
         // A server that has closed the connection may have sent the reason.
-        var reason = connection.IsAlive || !connection.Input.IsEmpty ? UnaskedMessages.Read(this) : null;
+        var reason = connection.IsAlive || !connection.Input.IsEmpty ? AsyncMessages.Drain(this) : null;
         if (!connection.IsAlive)
-            reason ??= Crashed;
+            reason ??= CrashedMessage;
         if (reason is not null)
-            Pool.LostWhileIdle(this, reason);
+            Pool.OnIdleServerLost(this, reason);
     }
 }

@@ -1,13 +1,13 @@
 using System.Text;
 using Dcp.Net;
-using Dcp.Server.Statements;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Runs dcp's own SQL on a server that owes nothing and belongs to the caller: parameters, reset query, connect_query,
-/// questions. No client sees the answer. The connection's owner is not called meanwhile, and is the same afterwards. On
+/// queries. No client sees the response. The connection's owner is not called meanwhile, and is the same afterwards. On
 /// the server's reactor.
 /// </summary>
 /// <remarks>
@@ -16,28 +16,28 @@ namespace Dcp.Server.Pools;
 /// </remarks>
 internal static class ServerQuery
 {
-    private const int LongestMessage = 1024 * 1024;
+    private const int MaxMessageLength = 1024 * 1024;
 
     /// <summary>Runs SQL without reading its rows. Null if it has succeeded.</summary>
-    internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? limit = null)
+    internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
         Send(server, sql);
-        return AwaitAsync(server, null, limit);
+        return ReadResponseAsync(server, null, timeout);
     }
 
     /// <summary>Runs SQL, and returns its rows.</summary>
-    internal static Task<ServerAnswer> AskAsync(ServerConnection server, string sql, TimeSpan? limit = null)
+    internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
         Send(server, sql);
-        return AwaitRowsAsync(server, limit);
+        return ReadRowsAsync(server, timeout);
     }
 
     /// <summary>Runs one statement with one parameter, which the server does not read as SQL.</summary>
-    internal static Task<ServerAnswer> AskAsync(
+    internal static Task<ServerQueryResult> QueryAsync(
         ServerConnection server,
         string sql,
         string parameter,
-        TimeSpan? limit = null
+        TimeSpan? timeout = null
     )
     {
         var connection = server.Connection!;
@@ -50,25 +50,25 @@ internal static class ServerQuery
             var request in (ReadOnlySpan<Request>)
                 [Request.Parse, Request.Bind, Request.Describe, Request.Execute, Request.Sync]
         )
-            server.Replies.Sent(request);
-        return AwaitRowsAsync(server, limit);
+            server.Replies.OnSent(request);
+        return ReadRowsAsync(server, timeout);
     }
 
     /// <summary>Runs a statement without parameters that stays prepared on the server, and returns its rows.</summary>
-    /// <param name="isSent">The caller has sent it already, with <see cref="Write"/>.</param>
-    internal static Task<ServerAnswer> AskAsync(ServerConnection server, Statement statement, bool isSent)
+    /// <param name="isSent">The caller has sent it already, with <see cref="WriteExecution"/>.</param>
+    internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, Statement statement, bool isSent)
     {
-        if (!isSent && !server.Statements.Use(statement))
+        if (!isSent && !server.Statements.TryTouch(statement))
         {
             server.CloseOldestStatements(server.Pool.Settings.MaxPreparedStatements);
             WriteParse(server, statement);
         }
 
         if (!isSent)
-            Write(server, statement);
+            WriteExecution(server, statement);
 
-        Expect(server);
-        return AwaitRowsAsync(server, null);
+        ExpectExecution(server);
+        return ReadRowsAsync(server, null);
     }
 
     /// <summary>Prepares a statement without running it. The caller checks that the server has room for it.</summary>
@@ -79,19 +79,19 @@ internal static class ServerQuery
     }
 
     /// <summary>Sends a statement that the server has prepared. The queue of replies does not know of it yet.</summary>
-    internal static void Write(ServerConnection server, Statement statement)
+    internal static void WriteExecution(ServerConnection server, Statement statement)
     {
         FrontendMessages.WriteBind(server.Connection!, ""u8, statement.ServerName, [0, 0, 0, 0, 0, 0]);
         FrontendMessages.WriteExecute(server.Connection!, ""u8);
         FrontendMessages.WriteSync(server.Connection!);
     }
 
-    /// <summary>Adds the messages of <see cref="Write"/> to the queue of replies.</summary>
-    internal static void Expect(ServerConnection server)
+    /// <summary>Adds the messages of <see cref="WriteExecution"/> to the queue of replies.</summary>
+    internal static void ExpectExecution(ServerConnection server)
     {
-        server.Replies.Sent(Request.Bind);
-        server.Replies.Sent(Request.Execute);
-        server.Replies.Sent(Request.Sync);
+        server.Replies.OnSent(Request.Bind);
+        server.Replies.OnSent(Request.Execute);
+        server.Replies.OnSent(Request.Sync);
     }
 
     /// <summary>Ends a batch of messages that the caller has written, and waits for their replies.</summary>
@@ -99,26 +99,26 @@ internal static class ServerQuery
         (await FinishBatchAsync(server)).Error;
 
     /// <inheritdoc cref="SyncAsync"/>
-    internal static Task<ServerAnswer> FinishBatchAsync(ServerConnection server)
+    internal static Task<ServerQueryResult> FinishBatchAsync(ServerConnection server)
     {
         FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.Sent(Request.Sync);
-        return AwaitRowsAsync(server, null);
+        server.Replies.OnSent(Request.Sync);
+        return ReadRowsAsync(server, null);
     }
 
-    /// <summary>Reads and drops the rest of an answer that was meant for another reader.</summary>
-    internal static Task<ErrorFields?> DropAnswerAsync(ServerConnection server, TimeSpan limit) =>
-        AwaitAsync(server, null, limit);
+    /// <summary>Reads and drops the rest of a response that was meant for another reader.</summary>
+    internal static Task<ErrorFields?> DiscardResponseAsync(ServerConnection server, TimeSpan timeout) =>
+        ReadResponseAsync(server, null, timeout);
 
     private static void WriteParse(ServerConnection server, Statement statement)
     {
         server.Statements.Add(statement);
         FrontendMessages.WriteParse(server.Connection!, statement.ServerName, statement.Body);
-        server.Replies.Sent(
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Parse,
-                IsHidden = true,
+                IsInternal = true,
                 Statement = statement,
             }
         );
@@ -127,54 +127,58 @@ internal static class ServerQuery
     private static void Send(ServerConnection server, string sql)
     {
         FrontendMessages.WriteQuery(server.Connection!, sql);
-        server.Replies.Sent(Request.Query);
+        server.Replies.OnSent(Request.Query);
     }
 
-    private static async Task<ServerAnswer> AwaitRowsAsync(ServerConnection server, TimeSpan? limit)
+    private static async Task<ServerQueryResult> ReadRowsAsync(ServerConnection server, TimeSpan? timeout)
     {
-        ServerAnswer answer = new();
-        answer.Error = await AwaitAsync(server, answer, limit);
-        return answer;
+        ServerQueryResult result = new();
+        result.Error = await ReadResponseAsync(server, result, timeout);
+        return result;
     }
 
-    private static async Task<ErrorFields?> AwaitAsync(ServerConnection server, ServerAnswer? answer, TimeSpan? limit)
+    private static async Task<ErrorFields?> ReadResponseAsync(
+        ServerConnection server,
+        ServerQueryResult? result,
+        TimeSpan? timeout
+    )
     {
         var connection = server.Connection!;
         var owner = connection.Owner;
         Signal signal = new(server.Reactor);
         connection.Owner = signal;
-        var time = limit ?? server.Pool.Settings.ConnectTimeout;
-        using Deadline deadline = new(signal, time > TimeSpan.Zero ? time : null);
-        using MessageAssembler assembler = new(LongestMessage);
+        var effectiveTimeout = timeout ?? server.Pool.Settings.ConnectTimeout;
+        using Deadline deadline = new(signal, effectiveTimeout > TimeSpan.Zero ? effectiveTimeout : null);
+        using MessageAssembler assembler = new(MaxMessageLength);
         try
         {
             connection.Flush();
             ErrorFields? error = null;
-            var isOver = false;
+            var isComplete = false;
             while (true)
             {
-                while (!isOver && Read(server, assembler, answer, ref error) is { } isLast)
-                    isOver = isLast;
-                if (isOver && server.Replies.IsBusy)
+                while (!isComplete && ReadMessage(server, assembler, result, ref error) is { } isLast)
+                    isComplete = isLast;
+                if (isComplete && server.Replies.IsBusy)
                     return error;
-                // Notifications and other unasked messages may follow. The last one may be incomplete.
-                if (isOver && UnaskedMessages.Read(server) is { } reason)
-                    return error ?? Lost(reason, server.HasSentShutdown ? SqlState.AdminShutdown : null);
-                if (isOver && connection.Input.IsEmpty)
-                    return error ?? (server.IsQuiet ? null : server.Loss);
-                if (deadline.IsOver)
-                    return Lost("query timeout");
+                // Notifications and other asynchronous messages may follow. The last one may be incomplete.
+                if (isComplete && AsyncMessages.Drain(server) is { } reason)
+                    return error ?? ConnectionError(reason, server.HasSentShutdown ? SqlState.AdminShutdown : null);
+                if (isComplete && connection.Input.IsEmpty)
+                    return error ?? (server.CanRunQuery ? null : server.ConnectionLostError);
+                if (deadline.IsExpired)
+                    return ConnectionError("query timeout");
                 if (!connection.IsAlive)
-                    return error ?? server.Loss;
+                    return error ?? server.ConnectionLostError;
                 await signal.WaitAsync();
             }
         }
         catch (Exception exception)
         {
-            // An error in dcp. The server is closed, and the caller frees its place.
+            // An error in dcp. The server is closed, and the caller frees its slot.
             server.Pool.Set.Log.InternalError(exception, server.LogName);
-            connection.Break();
-            return Lost("internal error");
+            connection.MarkBroken();
+            return ConnectionError("internal error");
         }
         finally
         {
@@ -184,59 +188,62 @@ internal static class ServerQuery
         }
     }
 
-    private static ErrorFields Lost(string message, string? state = null) =>
-        ErrorFields.Fatal(state ?? SqlState.ConnectionFailure, message);
+    private static ErrorFields ConnectionError(string message, string? sqlState = null) =>
+        ErrorFields.Fatal(sqlState ?? SqlState.ConnectionFailure, message);
 
     /// <summary>Reads one message. True if it was the last one, null if there is none.</summary>
-    private static bool? Read(
+    private static bool? ReadMessage(
         ServerConnection server,
         MessageAssembler assembler,
-        ServerAnswer? answer,
+        ServerQueryResult? queryResult,
         ref ErrorFields? error
     )
     {
         var connection = server.Connection!;
         var result = assembler.Next(connection.Input, out var consumed, out var type, out var body);
-        var isMissing = result == AssembleResult.NeedMore;
+        var needsMoreData = result == AssembleResult.NeedMore;
         var isExpected =
-            isMissing
-            || (result == AssembleResult.Message && Receive(server, (BackendCode)type, body, answer, ref error));
+            needsMoreData
+            || (
+                result == AssembleResult.Message
+                && HandleMessage(server, (BackendCode)type, body, queryResult, ref error)
+            );
         connection.Consume(consumed);
         if (!isExpected)
-            error = Lost("unexpected answer from server");
-        return isMissing ? null : !isExpected || (BackendCode)type == BackendCode.ReadyForQuery;
+            error = ConnectionError("unexpected answer from server");
+        return needsMoreData ? null : !isExpected || (BackendCode)type == BackendCode.ReadyForQuery;
     }
 
-    /// <summary>Handles a message. False if it does not belong to the answer, or cannot be read.</summary>
-    private static bool Receive(
+    /// <summary>Handles a message. False if it does not belong to the response, or cannot be read.</summary>
+    private static bool HandleMessage(
         ServerConnection server,
         BackendCode code,
         ReadOnlySpan<byte> body,
-        ServerAnswer? answer,
+        ServerQueryResult? result,
         ref ErrorFields? error
     )
     {
         switch (code)
         {
             case BackendCode.ReadyForQuery:
-                return body.Length == 1 && server.Replies.Ready((TransactionStatus)body[0]);
+                return body.Length == 1 && server.Replies.OnReadyForQuery((TransactionStatus)body[0]);
             case BackendCode.ErrorResponse when error is null && !ErrorFields.TryParse(body, out error):
                 return false;
             case BackendCode.ParameterStatus when ParameterStatusMessage.TryParse(body, out var status):
-                server.Follow(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
                 break;
-            case BackendCode.RowDescription or BackendCode.DataRow when answer?.Add(code, body) == false:
+            case BackendCode.RowDescription or BackendCode.DataRow when result?.TryAdd(code, body) == false:
                 return false;
             case BackendCode.NotificationResponse:
-                server.Notified?.Invoke(body);
+                server.OnNotification?.Invoke(body);
                 break;
             case BackendCode.CommandComplete:
-                answer?.Completed += 1;
-                if (CommandTag.TakesAllStatements(body))
-                    server.Replies.Deallocated(null);
+                result?.CompletedCount += 1;
+                if (CommandTag.DeallocatesAll(body))
+                    server.Replies.OnDeallocatedAll(null);
                 break;
         }
 
-        return server.Replies.Received(code);
+        return server.Replies.OnResponse(code);
     }
 }

@@ -2,7 +2,7 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// The states of a server connection, in PgBouncer's words (SHOW SERVERS). Only <see cref="ServerLists"/> changes them,
-/// in one place, which refuses steps that are not in its table.
+/// in one place, which rejects steps that are not in its table.
 /// </summary>
 internal enum ServerState
 {
@@ -15,11 +15,11 @@ internal enum ServerState
     /// <summary>Linked to a client, or on its way to one.</summary>
     Active,
 
-    /// <summary>Given back in session mode; the reset query runs.</summary>
+    /// <summary>Released in session mode; the reset query runs.</summary>
     Tested,
 
     /// <summary>
-    /// Given back while a cancel request for it is still on its way. No client may have it until that is over.
+    /// Released while a cancel request for it is still on its way. No client may have it until that is over.
     /// </summary>
     BeingCanceled,
 

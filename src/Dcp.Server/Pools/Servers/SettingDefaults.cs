@@ -19,14 +19,14 @@ internal sealed class SettingDefaults(ServerConnection server)
     /// <summary>The defaults of the settings that the server reports.</summary>
     internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
 
-    /// <summary>The default; null if the server does not tell, or has not been asked.</summary>
+    /// <summary>The default; null if the server does not report it, or has not been asked.</summary>
     internal string? this[string name] =>
-        SettingNames.Is(name, SettingNames.SessionUser) ? server.WelcomeValue(name) ?? server.Pool.User.Name
-        : !server.Dialect.CanQueryDefaults && SettingNames.Is(name, SettingNames.Role) ? SettingNames.NoRole
+        SettingNames.AreEqual(name, SettingNames.SessionUser) ? server.GetLoginParameter(name) ?? server.Pool.User.Name
+        : !server.Dialect.CanQueryDefaults && SettingNames.AreEqual(name, SettingNames.Role) ? SettingNames.NoRole
         : Reported[name] ?? _queried?.GetValueOrDefault(name);
 
     /// <summary>The server has not been asked for this default, and may tell.</summary>
-    internal bool IsMissing(string name) => _queried?.ContainsKey(name) != true && CanQuery(name);
+    internal bool NeedsLoad(string name) => _queried?.ContainsKey(name) != true && CanQuery(name);
 
     /// <summary>Queries a default on a server that owes nothing and is in no transaction.</summary>
     internal async Task LoadAsync(string name)
@@ -34,9 +34,9 @@ internal sealed class SettingDefaults(ServerConnection server)
         if (!CanQuery(name) || !server.IsUsable)
             return;
 
-        var answer = await ServerQuery.AskAsync(server, Query, name);
-        if (answer.Error?.SqlState != SqlState.QueryCanceled)
-            (_queried ??= new(StringComparer.OrdinalIgnoreCase))[name] = answer.Value;
+        var result = await ServerQuery.QueryAsync(server, Query, name);
+        if (result.Error?.SqlState != SqlState.QueryCanceled)
+            (_queried ??= new(StringComparer.OrdinalIgnoreCase))[name] = result.FirstValue;
     }
 
     /// <summary>
@@ -45,25 +45,25 @@ internal sealed class SettingDefaults(ServerConnection server)
     /// </summary>
     internal async Task DefineAsync(string name)
     {
-        if (IsMissing(name))
+        if (NeedsLoad(name))
             await LoadAsync(name);
         else if (
             server is { Dialect.CanQueryDefaults: false, IsUsable: true }
             && SettingNames.IsCustom(name)
             && server.Overrides[name] is null
         )
-            await ServerQuery.RunAsync(server, $"RESET {Quote.Name(name)}");
+            await ServerQuery.RunAsync(server, $"RESET {Quote.Identifier(name)}");
     }
 
     /// <summary>A session that has not set the setting would have this value, as far as dcp can tell.</summary>
     internal bool IsDefault(string name, string value) =>
-        this[name] is { } known ? value == known
+        this[name] is { } defaultValue ? value == defaultValue
         : SettingNames.IsCustom(name) ? value.Length == 0
-        : SettingNames.Is(name, SettingNames.Role) && value == SettingNames.NoRole;
+        : SettingNames.AreEqual(name, SettingNames.Role) && value == SettingNames.NoRole;
 
     private bool CanQuery(string name) =>
         server.Dialect.CanQueryDefaults
         && Reported[name] is null
-        && !SettingNames.Is(name, SettingNames.SessionUser)
-        && !server.Pool.Database.Effects.Names.NeedsPrivilege(name);
+        && !SettingNames.AreEqual(name, SettingNames.SessionUser)
+        && !server.Pool.Database.Schema.Effects.NeedsPrivilege(name);
 }

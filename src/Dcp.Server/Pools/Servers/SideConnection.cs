@@ -5,59 +5,65 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Opens a short-lived connection for dcp's own questions while all servers of a pool are busy. It logs in as the pool
+/// Opens a short-lived connection for internal queries while all servers of a pool are busy. It logs in as the pool
 /// does, and is not part of it. On the first reactor.
 /// </summary>
 internal static class SideConnection
 {
-    private static readonly CheckConfig s_question = new()
+    private static readonly CheckConfig s_checkConfig = new()
     {
         Method = new CheckMethod(CheckKind.Query),
         Timeout = TimeSpan.FromSeconds(3),
     };
 
     /// <summary>The host that has most of the pool's servers, and those servers. Null if the pool has none.</summary>
-    internal static (Member? Host, ServerConnection[] Servers) ChooseHost(Pool pool)
+    internal static (TargetState? Host, ServerConnection[] Servers) ChooseHost(Pool pool)
     {
-        var servers = pool.Snapshot().Servers.Where(server => server is { Member: not null, ProcessId: not 0 });
-        var onHost = servers.GroupBy(server => server.Member).MaxBy(same => same.Count());
+        var servers = pool.Snapshot().Servers.Where(server => server is { TargetState: not null, ProcessId: not 0 });
+        var onHost = servers.GroupBy(server => server.TargetState).MaxBy(group => group.Count());
         return (onHost?.Key, [.. onHost ?? Enumerable.Empty<ServerConnection>()]);
     }
 
     /// <summary>Connects and logs in. Without a session, the result has the reason.</summary>
-    internal static async Task<(CheckSession? Session, string? Failure)> OpenAsync(Pool pool, Member? host)
+    internal static async Task<(CheckSession? Session, string? Failure)> OpenAsync(Pool pool, TargetState? host)
     {
         if (host?.EndPoint is not { } endPoint)
             return (null, "the pool has no server connection");
-        if (ReachedLimit(pool) is { } limit)
-            return (null, $"{limit.Setting} has been reached");
-        var (session, refusal) = await CheckSession.OpenAsync(
-            new CheckCall(pool.Reactors[0], endPoint, host.Entry.Target, s_question, await AccessAsync(pool, host))
+        if (FindReachedLimit(pool) is { } limit)
+            return (null, $"{limit.SettingName} has been reached");
+        var (session, failure) = await CheckSession.OpenAsync(
+            new CheckRequest(
+                pool.Reactors[0],
+                endPoint,
+                host.Entry.Target,
+                s_checkConfig,
+                await GetAccessAsync(pool, host)
+            )
         );
-        return (session, refusal is null ? null : TextOf(refusal));
+        return (session, failure is null ? null : Describe(failure));
     }
 
     /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>
-    internal static Budget? ReachedLimit(Pool pool) =>
-        Array.Find([pool.Database.Budget, pool.User.Budget, pool.Database.Host?.Budget], budget =>
-            budget is { Limit: > 0 } && budget.Taken >= budget.Limit
+    internal static ConnectionLimit? FindReachedLimit(Pool pool) =>
+        Array.Find([pool.Database.ServerLimit, pool.User.ServerLimit, pool.Database.Host?.Total], limit =>
+            limit is { Max: > 0 } && limit.Count >= limit.Max
         );
 
-    internal static string TextOf(CheckResult failure) => failure.Info.Length > 0 ? failure.Info : failure.Code;
+    internal static string Describe(CheckResult failure) => failure.Info.Length > 0 ? failure.Info : failure.Code;
 
-    private static async Task<CheckAccess> AccessAsync(Pool pool, Member host)
+    private static async Task<CheckAccess> GetAccessAsync(Pool pool, TargetState host)
     {
-        var (entry, tls) = (pool.Database.Config, pool.Set.Catalog.ServerTls);
+        var (entry, tls) = (pool.Database.Config, pool.Set.Registry.ServerTls);
         var credentials =
             entry.PasswordSource.IsSet
-            && await ExpiringLogin.AskAsync(pool.Set, pool.Database, pool.User.Name, host.Entry.Target)
+            && await ExpiringPasswordLogin.GetPasswordAsync(pool.Set, pool.Database, pool.User.Name, host.Entry.Target)
                 is { Password: { } password }
                 ? ServerCredentials.FromPassword(pool.User.Name, password)
                 : pool.Credentials;
         return new CheckAccess(
             credentials,
             entry.DbName,
-            tls.ForCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
+            tls.GetForCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
             tls.Mode is not (SslMode.Allow or SslMode.Prefer)
         );
     }

@@ -6,7 +6,7 @@ namespace Dcp.Server.Pools;
 /// <summary>The settings that begin with tcp_, for clients and servers.</summary>
 internal static class SocketOptions
 {
-    internal static SocketSettings Of(PoolerSettings settings) =>
+    internal static SocketSettings From(PoolerSettings settings) =>
         new()
         {
             KeepAlive = settings.TcpKeepAlive,

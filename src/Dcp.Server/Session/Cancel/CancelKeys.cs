@@ -15,15 +15,15 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class CancelKeys(Func<int> peerId)
 {
-    internal const int MostHops = 3;
+    internal const int MaxHops = 3;
 
     /// <summary>Position of the hop count in a request's secret, whatever the secret's length.</summary>
-    internal const int HopsAt = sizeof(uint) - 1;
+    internal const int HopCountOffset = sizeof(uint) - 1;
 
     private const int Length = 8;
 
     /// <summary>The length that makes the whole secret 32 bytes long, as in PostgreSQL 18.</summary>
-    private const int LongTail = 32 - sizeof(uint);
+    private const int LongTailLength = 32 - sizeof(uint);
 
     private readonly ConcurrentDictionary<ulong, ClientSession> _sessions = new();
 
@@ -33,19 +33,19 @@ internal sealed class CancelKeys(Func<int> peerId)
     /// </summary>
     /// <param name="server">The process id of the server that the client keeps for its whole session, which the
     /// database's own views show; 0 if it has none. Not used with peers, which need these bits.</param>
-    internal void Give(ClientSession session, int server = 0)
+    internal void Issue(ClientSession session, int server = 0)
     {
-        Span<byte> bytes = stackalloc byte[Length + LongTail];
+        Span<byte> bytes = stackalloc byte[Length + LongTailLength];
         var peer = peerId();
         ulong key;
         do
         {
-            RandomStock.Fill(bytes);
+            RandomBuffer.Fill(bytes);
             bytes[0] = (byte)((bytes[0] & 0x3F) | 0x40);
             if (peer > 0)
             {
                 BinaryPrimitives.WriteUInt16LittleEndian(bytes[1..], (ushort)peer);
-                bytes[Length - 1] |= MostHops;
+                bytes[Length - 1] |= MaxHops;
             }
             else if (server > 0)
             {
@@ -83,7 +83,7 @@ internal sealed class CancelKeys(Func<int> peerId)
             return null;
         var key = ((ulong)(uint)processId << 32) | BinaryPrimitives.ReadUInt32BigEndian(secret);
         if (peerId() > 0)
-            key |= MostHops;
+            key |= MaxHops;
         return
             _sessions.TryGetValue(key, out var session)
             && CryptographicOperations.FixedTimeEquals(secret[sizeof(uint)..], session.CancelKey.Tail)
@@ -108,7 +108,7 @@ internal sealed class CancelKeys(Func<int> peerId)
     }
 
     /// <summary>The peer that issued the key; 0 without peers.</summary>
-    internal int PeerOf(int processId)
+    internal int GetPeerId(int processId)
     {
         if (peerId() == 0)
             return 0;

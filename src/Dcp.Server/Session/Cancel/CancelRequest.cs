@@ -13,7 +13,7 @@ namespace Dcp.Server.Session;
 internal static class CancelRequest
 {
     /// <summary>Limit of simultaneous cancel requests for one server. More would have no effect.</summary>
-    private const int MaxUnderWay = 2;
+    private const int MaxInFlight = 2;
 
     /// <summary>
     /// Passes the request on. Returns when the database has confirmed it, because the client waits for its cancel
@@ -21,40 +21,41 @@ internal static class CancelRequest
     /// </summary>
     internal static async Task RunAsync(ClientSession session, StartupPacket packet)
     {
-        if (PeerCancels.Find(session.Host, packet) is { } peer)
+        if (PeerCancelForwarder.Find(session.Host, packet) is { } peer)
         {
-            var taken = await session.Host.Peers.ForwardAsync(session, peer, packet);
-            session.Finish(taken ? "successful cancel request" : "failed cancel request");
+            var isAccepted = await session.Host.PeerCancels.ForwardAsync(session, peer, packet);
+            session.Finish(isAccepted ? "successful cancel request" : "failed cancel request");
             return;
         }
 
         var secret = packet.CancelKey.ToArray();
-        if (await RunHereAsync(session.Host, packet.ProcessId, secret) is { } confirmed)
+        if (await RunLocalAsync(session.Host, packet.ProcessId, secret) is { } confirmed)
         {
             session.Finish(confirmed ? "successful cancel request" : "cancel_wait_timeout");
             return;
         }
 
-        var isOurs = CancelInOtherProcess(session.Host, packet.ProcessId, secret);
+        var isLocal = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
         var isFound =
-            isOurs || (session.Host.CancelElsewhere is { } elsewhere && await elsewhere(packet.ProcessId, secret));
+            isLocal
+            || (session.Host.CancelOnOtherNodes is { } cancelRemote && await cancelRemote(packet.ProcessId, secret));
         session.Finish(isFound ? "successful cancel request" : "failed cancel request");
     }
 
     /// <summary>Runs a request that a peer has passed on. True if the client is, or may be, on this host.</summary>
     internal static async Task<bool> RunForPeerAsync(SessionHost host, int processId, byte[] secret) =>
-        await RunHereAsync(host, processId, secret) is not null || CancelInOtherProcess(host, processId, secret);
+        await RunLocalAsync(host, processId, secret) is not null || TryForwardToTakeover(host, processId, secret);
 
     /// <summary>
     /// Passes the request to the process that this one is taking over from, or to the one that is taking over. False if
     /// there is neither.
     /// </summary>
-    private static bool CancelInOtherProcess(SessionHost host, int processId, byte[] secret)
+    private static bool TryForwardToTakeover(SessionHost host, int processId, byte[] secret)
     {
-        var isAsked = host.CancelAtPredecessor?.Invoke(processId, secret) == true;
-        if (host.Departure is not { } departure)
-            return isAsked;
-        departure.Cancel(processId, secret);
+        var isForwarded = host.CancelInOldProcess?.Invoke(processId, secret) == true;
+        if (host.TakeoverSender is not { } takeover)
+            return isForwarded;
+        takeover.ForwardCancel(processId, secret);
         return true;
     }
 
@@ -62,7 +63,7 @@ internal static class CancelRequest
     /// Null if no client of this process has the key. Otherwise true if the database has confirmed the request. Any
     /// thread.
     /// </summary>
-    internal static async Task<bool?> RunHereAsync(SessionHost host, int processId, byte[] secret) =>
+    internal static async Task<bool?> RunLocalAsync(SessionHost host, int processId, byte[] secret) =>
         host.CancelKeys.Find(processId, secret) is { } target ? await CancelAsync(host, target) : null;
 
     /// <summary>
@@ -78,51 +79,51 @@ internal static class CancelRequest
         return done.Task;
     }
 
-    private static async Task ForwardAsync(ClientSession target, TimeSpan limit, TaskCompletionSource<bool> done)
+    private static async Task ForwardAsync(ClientSession target, TimeSpan timeout, TaskCompletionSource<bool> done)
     {
-        var isNoted = false;
+        var isConfirmed = false;
         try
         {
-            isNoted = await ForwardAsync(target, limit);
+            isConfirmed = await ForwardAsync(target, timeout);
         }
         finally
         {
             // The caller waits for this, even after an error.
-            done.SetResult(isNoted);
+            done.SetResult(isConfirmed);
         }
     }
 
-    private static async Task<bool> ForwardAsync(ClientSession target, TimeSpan limit)
+    private static async Task<bool> ForwardAsync(ClientSession target, TimeSpan timeout)
     {
         // The client has sent its request first, but over another connection: after a turn of the loop it is here.
         if (IsIdle(target))
             await Task.Yield();
-        target.Canceled?.Invoke();
+        target.CancelCallback?.Invoke();
         if (!IsIdle(target))
-            GivingUp.Note(target);
+            AbandonmentTracker.RecordAbandoned(target);
         if (
             target.State == ClientState.Waiting
-            || target.Rerun is { IsPausing: true }
-            || target.Reads is { IsGuarding: true }
+            || target.Retry is { IsBackingOff: true }
+            || target.ReadRouter is { IsInGuard: true }
         )
         {
-            target.Waiter.IsCancelAsked = true;
+            target.Waiter.IsCancelRequested = true;
             target.Signal.Set();
         }
 
-        if (IsIdle(target) || target.Lease.Server is not { CancelsUnderWay: < MaxUnderWay } server)
+        if (IsIdle(target) || target.Lease.Server is not { PendingCancels: < MaxInFlight } server)
             return true;
-        server.CancelsUnderWay++;
-        var outcome = Outcome.Unsure;
+        server.PendingCancels++;
+        var outcome = Outcome.Unconfirmed;
         try
         {
-            outcome = await SendAsync(server, limit);
+            outcome = await SendAsync(server, timeout);
         }
         finally
         {
-            if (outcome == Outcome.Unsure)
-                server.CloseNeeded ??= "cancel request was never confirmed";
-            server.Pool.CancelDone(server);
+            if (outcome == Outcome.Unconfirmed)
+                server.CloseReason ??= "cancel request was never confirmed";
+            server.Pool.OnCancelCompleted(server);
         }
 
         return outcome == Outcome.Confirmed;
@@ -130,14 +131,15 @@ internal static class CancelRequest
 
     /// <summary>No server runs anything for it, and it waits for none.</summary>
     private static bool IsIdle(ClientSession client) =>
-        client.State != ClientState.Waiting && client.Lease.Server is null or { Replies.IsBusy: false, Startup: null };
+        client.State != ClientState.Waiting
+        && client.Lease.Server is null or { Replies.IsBusy: false, DedicatedStartup: null };
 
     /// <summary>
     /// Cancels the query of a server whose client has disconnected. True if the database has confirmed it. On the
     /// server's reactor.
     /// </summary>
     internal static async Task<bool> SendAsync(ServerConnection server) =>
-        await SendAsync(server, server.Pool.Set.Catalog.Settings.CancelWaitTimeout) == Outcome.Confirmed;
+        await SendAsync(server, server.Pool.Set.Registry.Settings.CancelWaitTimeout) == Outcome.Confirmed;
 
     private enum Outcome
     {
@@ -145,30 +147,30 @@ internal static class CancelRequest
         Confirmed,
 
         /// <summary>The request was sent, but may still take effect later.</summary>
-        Unsure,
+        Unconfirmed,
     }
 
-    private static async Task<Outcome> SendAsync(ServerConnection server, TimeSpan limit)
+    private static async Task<Outcome> SendAsync(ServerConnection server, TimeSpan timeout)
     {
         var reactor = server.Reactor;
-        var catalog = server.Pool.Set.Catalog;
-        var toConnect = limit > TimeSpan.Zero ? limit : catalog.Settings.ConnectTimeout;
-        var route = CancelRoute.Of(server);
+        var registry = server.Pool.Set.Registry;
+        var connectTimeout = timeout > TimeSpan.Zero ? timeout : registry.Settings.ConnectTimeout;
+        var route = CancelRoute.GetHosts(server);
         // The cancel connection is encrypted if the connection that the key belongs to is.
         var encryption = server.Connection is TlsConnection ? Encryption.Required : Encryption.None;
         Connection? connection = null;
         foreach (var (target, endPoint) in route)
         {
-            var share = CancelRoute.Share(toConnect, route.Count);
+            var hostTimeout = CancelRoute.GetHostTimeout(connectTimeout, route.Count);
             connection = (
                 await ServerConnector.OpenAsync(
-                    catalog,
+                    registry,
                     reactor,
                     target,
                     endPoint,
                     server.Pool.User.Name,
                     encryption,
-                    share
+                    hostTimeout
                 )
             ).Connection;
             if (connection is not null)
@@ -177,10 +179,10 @@ internal static class CancelRequest
 
         if (connection is null)
             return Outcome.NotSent;
-        var confirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, limit);
+        var confirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, timeout);
         if (server.Dialect.ForwardsCancelRequests)
-            server.CloseNeeded ??= "canceled: the request may still take effect";
-        return confirmed ? Outcome.Confirmed : Outcome.Unsure;
+            server.CloseReason ??= "canceled: the request may still take effect";
+        return confirmed ? Outcome.Confirmed : Outcome.Unconfirmed;
     }
 
     /// <summary>Sends a request over a new connection. True if the other end has confirmed it, by closing.</summary>
@@ -188,15 +190,15 @@ internal static class CancelRequest
         Connection connection,
         int processId,
         ReadOnlyMemory<byte> secret,
-        TimeSpan limit
+        TimeSpan timeout
     )
     {
         Signal signal = new(connection.Reactor);
         connection.Owner = signal;
         FrontendMessages.WriteCancelRequest(connection, processId, secret.Span);
         connection.Flush();
-        using Deadline deadline = new(signal, limit > TimeSpan.Zero ? limit : null);
-        while (connection.IsAlive && !deadline.IsOver)
+        using Deadline deadline = new(signal, timeout > TimeSpan.Zero ? timeout : null);
+        while (connection.IsAlive && !deadline.IsExpired)
         {
             await signal.WaitAsync();
             connection.Consume(connection.Input.Length);

@@ -12,29 +12,34 @@ namespace Dcp.Server.Session;
 internal static class CancelRoute
 {
     /// <summary>Time for each of several nodes, so that one that does not answer leaves time for the next.</summary>
-    private static readonly TimeSpan s_each = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_perHostTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// The hosts in the order in which they are tried. The server's own host comes first, unless it accepts no new
     /// connections.
     /// </summary>
-    internal static IReadOnlyList<(Target Target, EndPoint EndPoint)> Of(ServerConnection server)
+    internal static IReadOnlyList<(Target Target, EndPoint EndPoint)> GetHosts(ServerConnection server)
     {
-        var own = (server.Target!, server.EndPoint!);
+        var serverHost = (server.Target!, server.EndPoint!);
         if (!server.Dialect.ForwardsCancelRequests)
-            return [own];
-        var isOpen = server.Member is { IsOpen: true };
-        List<(Target, EndPoint)> route = isOpen ? [own] : [];
-        foreach (var member in server.Pool.Set.TargetsOf(server.Pool.Database).Members.OrderBy(member => member.Active))
+            return [serverHost];
+        var isOpen = server.TargetState is { IsAvailable: true };
+        List<(Target, EndPoint)> route = isOpen ? [serverHost] : [];
+        foreach (
+            var targetState in server
+                .Pool.Set.GetTargets(server.Pool.Database)
+                .Members.OrderBy(targetState => targetState.ActiveCount)
+        )
         {
-            if (member is { IsOpen: true, EndPoint: { } endPoint } && !endPoint.Equals(server.EndPoint))
-                route.Add((member.Entry.Target, endPoint));
+            if (targetState is { IsAvailable: true, EndPoint: { } endPoint } && !endPoint.Equals(server.EndPoint))
+                route.Add((targetState.Entry.Target, endPoint));
         }
 
         if (!isOpen)
-            route.Add(own);
+            route.Add(serverHost);
         return route;
     }
 
-    internal static TimeSpan Share(TimeSpan limit, int places) => places > 1 && limit > s_each ? s_each : limit;
+    internal static TimeSpan GetHostTimeout(TimeSpan timeout, int hostCount) =>
+        hostCount > 1 && timeout > s_perHostTimeout ? s_perHostTimeout : timeout;
 }

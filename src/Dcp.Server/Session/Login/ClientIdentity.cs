@@ -11,23 +11,23 @@ internal sealed record ClientIdentity
     internal string User { get; init; } = "(nouser)";
 
     /// <summary>The address at which the client has connected has no entry for its database.</summary>
-    internal bool IsElsewhere { get; init; }
+    internal bool IsWrongAddress { get; init; }
 
     /// <summary>The client came from a trusted load balancer without the required PROXY header.</summary>
-    internal bool IsNameless { get; init; }
+    internal bool LacksProxyHeader { get; init; }
 
     /// <summary>The client's encryption, as in SHOW CLIENTS; empty without TLS.</summary>
     internal string Tls { get; init; } = "";
 
     /// <summary>The startup parameters other than user and database.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> Requested { get; init; } = [];
+    internal IReadOnlyList<KeyValuePair<string, string>> StartupParameters { get; init; } = [];
 
     /// <summary>
     /// An error in the startup parameters. The client receives it after authentication, as from PostgreSQL.
     /// </summary>
-    internal ErrorFields? Objection { get; init; }
+    internal ErrorFields? DeferredError { get; init; }
 
-    internal Replication Replication { get; init; } = Replication.None;
+    internal ReplicationMode Replication { get; init; } = ReplicationMode.None;
 
     /// <summary>The client speaks protocol 3.2, which has longer cancel keys.</summary>
     internal bool HasLongKey { get; init; }
@@ -39,7 +39,7 @@ internal sealed record ClientIdentity
     internal string? CertificateName { get; init; }
 
     /// <summary>Its name for the database's row-level security; null: none was needed yet.</summary>
-    internal SignedIdentity? Signed { get; init; }
+    internal SignedIdentity? SignedIdentity { get; init; }
 
     /// <summary>The principal that its Kerberos ticket has shown, as <c>NAME@REALM</c>; null: it showed none.</summary>
     internal string? Principal { get; init; }

@@ -4,28 +4,28 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Fails health checks that begin a login. They take every answer for health, except the SQLSTATE 57P03.
+/// Fails health checks that begin a login. They take every response for health, except the SQLSTATE 57P03.
 /// </summary>
 internal static class HealthProbe
 {
     /// <summary>The application_name of <c>dcp ready</c>.</summary>
-    internal const string Name = "dcp ready";
+    internal const string ApplicationName = "dcp ready";
 
     /// <summary>True if the session has ended.</summary>
-    internal static bool Refuse(ClientSession session, StartupParameters parameters)
+    internal static bool TryReject(ClientSession session, StartupParameters parameters)
     {
         var host = session.Host;
         if (session.DatabaseName == DcpConfig.ConsoleDatabase)
         {
-            var isProbe = parameters.TryGet("application_name", out var name) && name == Name;
-            if (!isProbe || (host.IsEnding ? "shutting down" : host.WhyNotReady) is not { } reason)
+            var isProbe = parameters.TryGet("application_name", out var name) && name == ApplicationName;
+            if (!isProbe || (host.IsShuttingDown ? "shutting down" : host.NotReadyReason) is not { } reason)
                 return false;
             session.Fail(SqlState.CannotConnectNow, reason);
             return true;
         }
 
         // pg_isready looks like any other client.
-        if (host.Catalog.Config is not { IsInContainer: true, HasNoUsers: true })
+        if (host.Registry.Config is not { IsInContainer: true, HasNoUsers: true })
             return false;
         session.Fail(SqlState.CannotConnectNow, "no user can log in");
         return true;

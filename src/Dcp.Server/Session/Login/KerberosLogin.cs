@@ -16,30 +16,30 @@ internal static class KerberosLogin
         var problem = "";
         using var context = await session.Reactor.OffloadAsync(() => KerberosContext.Open(keyFile, out problem));
         if (context is null)
-            return await RefuseAsync(session, problem);
+            return await RejectAsync(session, problem);
         BackendMessages.WriteAuthentication(session.Connection, AuthenticationKind.Gss, []);
         while (context.Principal is null)
         {
-            if (await LoginAnswer.ReadAsync(session) is not { } token)
+            if (await AuthResponseReader.ReadAsync(session) is not { } token)
                 return false;
-            var (refusal, answer) = await session.Reactor.OffloadAsync(() =>
+            var (rejection, response) = await session.Reactor.OffloadAsync(() =>
                 (context.Accept(token, out var written), written)
             );
-            if (refusal is not null)
-                return await RefuseAsync(session, refusal);
-            if (answer.Length == 0)
+            if (rejection is not null)
+                return await RejectAsync(session, rejection);
+            if (response.Length == 0)
                 continue;
-            BackendMessages.WriteAuthentication(session.Connection, AuthenticationKind.GssContinue, answer);
+            BackendMessages.WriteAuthentication(session.Connection, AuthenticationKind.GssContinue, response);
         }
 
-        if (rule.Realm!.WhyNot(context.Principal, session.UserName, rule.Map) is { } reason)
-            return await RefuseAsync(session, reason);
+        if (rule.Realm!.GetRejectionReason(context.Principal, session.UserName, rule.Map) is { } reason)
+            return await RejectAsync(session, reason);
         session.Identity = session.Identity with { Principal = context.Principal };
         return true;
     }
 
-    private static Task<bool> RefuseAsync(ClientSession session, string reason) =>
-        PasswordLogin.RefuseAsync(
+    private static Task<bool> RejectAsync(ClientSession session, string reason) =>
+        PasswordLogin.RejectAsync(
             session,
             new LoginFailure("GSSAPI authentication failed", SqlState.InvalidAuthorization) { Reason = reason },
             "See the pooler's log for details."

@@ -4,7 +4,7 @@ using System.Net;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Slows down password guessing: each failed login from an address within a minute delays the answer to the next
+/// Slows down password guessing: each failed login from an address within a minute delays the response to the next
 /// failure, up to one second. Only that client waits, and no thread. Any thread.
 /// </summary>
 internal sealed class LoginPenalty(TimeProvider clock)
@@ -14,41 +14,41 @@ internal sealed class LoginPenalty(TimeProvider clock)
     /// </summary>
     private const int MaxAddresses = 10_000;
 
-    private static readonly TimeSpan s_memory = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan s_longest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_initialDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<IPAddress, Failures> _failures = new();
 
-    /// <summary>Counts a failed login, and returns the delay of the answer. The first failure has none.</summary>
-    internal TimeSpan Failed(IPAddress address)
+    /// <summary>Counts a failed login, and returns the delay of the response. The first failure has none.</summary>
+    internal TimeSpan RecordFailure(IPAddress address)
     {
         var now = clock.GetTimestamp();
         if (_failures.Count >= MaxAddresses)
-            Forget(now);
+            RemoveExpired(now);
         if (_failures.Count >= MaxAddresses && !_failures.ContainsKey(address))
-            return s_longest;
+            return s_maxDelay;
         var failures = _failures.AddOrUpdate(
             address,
             static (_, time) => new Failures(1, time),
             (_, before, time) =>
-                new Failures(clock.GetElapsedTime(before.Last, time) < s_memory ? before.Count + 1 : 1, time),
+                new Failures(clock.GetElapsedTime(before.LastAt, time) < s_window ? before.Count + 1 : 1, time),
             now
         );
         if (failures.Count == 1)
             return TimeSpan.Zero;
-        var delay = s_step * Math.Pow(2, Math.Min(failures.Count - 2, 10));
-        return delay < s_longest ? delay : s_longest;
+        var delay = s_initialDelay * Math.Pow(2, Math.Min(failures.Count - 2, 10));
+        return delay < s_maxDelay ? delay : s_maxDelay;
     }
 
-    private void Forget(long now)
+    private void RemoveExpired(long now)
     {
         foreach (var (address, failures) in _failures)
         {
-            if (clock.GetElapsedTime(failures.Last, now) >= s_memory)
+            if (clock.GetElapsedTime(failures.LastAt, now) >= s_window)
                 _failures.TryRemove(address, out _);
         }
     }
 
-    private readonly record struct Failures(int Count, long Last);
+    private readonly record struct Failures(int Count, long LastAt);
 }

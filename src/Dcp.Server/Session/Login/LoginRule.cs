@@ -16,15 +16,15 @@ internal readonly record struct LoginRule(HbaMethod Method, IdentMap? Map, strin
     /// <summary>
     /// The rule from auth_type or, with <c>hba</c>, the first matching line of auth_hba_file. Null if none matches.
     /// </summary>
-    internal static LoginRule? Of(ClientSession session)
+    internal static LoginRule? Find(ClientSession session)
     {
-        var config = session.Host.Catalog.Config;
+        var config = session.Host.Registry.Config;
         if (config.Pooler.AuthType != AuthType.Hba)
-            return new LoginRule(MethodOf(config.Pooler.AuthType), null, config.Pooler.AuthLdapOptions ?? "");
+            return new LoginRule(ToMethod(config.Pooler.AuthType), null, config.Pooler.AuthLdapOptions ?? "");
         HbaClient client = new(
-            AddressOf(session),
+            GetClientAddress(session),
             session.Identity.Tls.Length > 0,
-            session.Identity.Replication == Replication.Physical,
+            session.Identity.Replication == ReplicationMode.Physical,
             session.DatabaseName,
             session.UserName
         );
@@ -34,12 +34,12 @@ internal readonly record struct LoginRule(HbaMethod Method, IdentMap? Map, strin
     }
 
     /// <summary>The client's address; null over a Unix socket.</summary>
-    internal static IPAddress? AddressOf(ClientSession session) =>
+    internal static IPAddress? GetClientAddress(ClientSession session) =>
         session.Connection.PeerUserId is null && session.Connection.RemoteEndPoint is IPEndPoint remote
             ? remote.Address
             : null;
 
-    private static HbaMethod MethodOf(AuthType type) =>
+    private static HbaMethod ToMethod(AuthType type) =>
         type switch
         {
             AuthType.Trust => HbaMethod.Trust,

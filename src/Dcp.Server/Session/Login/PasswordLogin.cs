@@ -19,10 +19,16 @@ internal static class PasswordLogin
         if (
             method == HbaMethod.Md5
             && secret.Kind is SecretKind.UnknownUser or SecretKind.NoPassword
-            && AskSecret.IsScramUsual(session)
+            && AuthQuery.IsScramExpected(session)
         )
             method = HbaMethod.ScramSha256;
-        FrontendLogin login = new(MethodOf(method), session.UserName, secret, session.Host.Logins, BindingOf(session));
+        FrontendLogin login = new(
+            ToMethod(method),
+            session.UserName,
+            secret,
+            session.Host.LoginOptions,
+            GetChannelBinding(session)
+        );
         if (!await LogInAsync(session, login))
             return false;
         session.Identity = session.Identity with { Keys = login.Keys };
@@ -34,25 +40,25 @@ internal static class PasswordLogin
     /// it on.
     /// </summary>
     /// <param name="detail">For the client; null: what there is to say of passwords.</param>
-    internal static async Task<bool> RefuseAsync(ClientSession session, LoginFailure failure, string? detail = null)
+    internal static async Task<bool> RejectAsync(ClientSession session, LoginFailure failure, string? detail = null)
     {
         if (failure.Reason is { } reason)
             session.Host.Log.LoginFailed(session.LogName, reason);
         if (
-            LoginRule.AddressOf(session) is { } address
-            && session.Host.LoginPenalty.Failed(address) is var penalty
+            LoginRule.GetClientAddress(session) is { } address
+            && session.Host.LoginPenalty.RecordFailure(address) is var penalty
             && penalty > TimeSpan.Zero
         )
         {
             using Deadline pause = new(session.Signal, penalty);
-            while (!pause.IsOver)
+            while (!pause.IsExpired)
             {
-                if (!await session.PauseAsync())
+                if (!await session.WaitForEventAsync())
                     return false;
             }
         }
 
-        session.Fail(failure.SqlState, failure.Message, detail ?? DetailOf(failure.SqlState));
+        session.Fail(failure.SqlState, failure.Message, detail ?? GetErrorDetail(failure.SqlState));
         return false;
     }
 
@@ -60,7 +66,7 @@ internal static class PasswordLogin
     /// The error is the same for a wrong password and an unknown user, so that clients cannot find out which users
     /// exist. Without passwords that is no secret. Both texts are those of PgBouncer.
     /// </summary>
-    private static string? DetailOf(string sqlState) =>
+    private static string? GetErrorDetail(string sqlState) =>
         sqlState switch
         {
             SqlState.InvalidPassword => "Either password authentication failed, or there is no such user.",
@@ -68,7 +74,7 @@ internal static class PasswordLogin
             _ => null,
         };
 
-    private static LoginMethod MethodOf(HbaMethod method) =>
+    private static LoginMethod ToMethod(HbaMethod method) =>
         method switch
         {
             HbaMethod.Trust => LoginMethod.Trust,
@@ -78,7 +84,7 @@ internal static class PasswordLogin
         };
 
     /// <summary>Over TLS, SCRAM can be bound to dcp's certificate (SCRAM-SHA-256-PLUS).</summary>
-    private static ChannelBinding? BindingOf(ClientSession session) =>
+    private static ChannelBinding? GetChannelBinding(ClientSession session) =>
         session.Connection is TlsConnection { ServerEndPointBinding: { } hash }
             ? ChannelBinding.TlsServerEndPoint(hash)
             : null;
@@ -88,8 +94,8 @@ internal static class PasswordLogin
         for (var step = login.Begin(session.Connection); step != LoginStep.Done; )
         {
             if (step == LoginStep.Failed)
-                return await RefuseAsync(session, login.Failure!);
-            if (await LoginAnswer.NextAsync(session) is not var (type, body))
+                return await RejectAsync(session, login.Failure!);
+            if (await AuthResponseReader.ReadMessageAsync(session) is not var (type, body))
                 return false;
             step = login.WillDerive
                 ? await DeriveAsync(session, login, type, body)
@@ -100,8 +106,10 @@ internal static class PasswordLogin
         return true;
     }
 
-    /// <summary>The client's next message, as <see cref="LoginAnswer.NextAsync"/>; null: not there yet.</summary>
-    internal static (byte Type, byte[] Body)? Next(Connection connection, MessageAssembler assembler)
+    /// <summary>
+    /// The client's next message, as <see cref="AuthResponseReader.ReadMessageAsync"/>; null: not there yet.
+    /// </summary>
+    internal static (byte Type, byte[] Body)? ReadMessage(Connection connection, MessageAssembler assembler)
     {
         var result = assembler.Next(connection.Input, out var consumed, out var type, out var body);
         (byte, byte[])? message = null;
@@ -117,9 +125,9 @@ internal static class PasswordLogin
 
     private static async Task<LoginStep> DeriveAsync(ClientSession session, FrontendLogin login, byte type, byte[] body)
     {
-        ArrayBufferWriter<byte> answer = new();
-        var step = await session.Reactor.OffloadAsync(() => login.Receive(type, body, answer));
-        session.Connection.Write(answer.WrittenSpan);
+        ArrayBufferWriter<byte> response = new();
+        var step = await session.Reactor.OffloadAsync(() => login.Receive(type, body, response));
+        session.Connection.Write(response.WrittenSpan);
         return step;
     }
 }

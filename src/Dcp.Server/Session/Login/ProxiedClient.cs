@@ -13,21 +13,25 @@ internal static class ProxiedClient
 {
     /// <summary>
     /// Reads the header if the peer is such a balancer. False: the session is over. A login without a header continues
-    /// until its startup packet, when the client can read an error (<see cref="RefuseNameless"/>).
+    /// until its startup packet, when the client can read an error (<see cref="TryRejectMissingHeader"/>).
     /// </summary>
     internal static async ValueTask<bool> ReadHeaderAsync(ClientSession session)
     {
         var balancers = session.Host.Settings.AcceptProxyFrom;
-        if (balancers.Networks.Count == 0 || LoginRule.AddressOf(session) is not { } peer || !balancers.Contains(peer))
+        if (
+            balancers.Networks.Count == 0
+            || LoginRule.GetClientAddress(session) is not { } peer
+            || !balancers.Contains(peer)
+        )
             return true;
         var connection = session.Connection;
         while (true)
         {
             if (!ProxyHeader.TryRead(connection.Input, out var length, out var addresses))
             {
-                if (ProxyHeader.IsBegun(connection.Input))
-                    return Refuse(session, "PROXY header is invalid");
-                session.Identity = session.Identity with { IsNameless = true };
+                if (ProxyHeader.HasSignature(connection.Input))
+                    return Reject(session, "PROXY header is invalid");
+                session.Identity = session.Identity with { LacksProxyHeader = true };
                 return true;
             }
 
@@ -36,13 +40,13 @@ internal static class ProxiedClient
                 connection.Consume(length);
                 // A header without an address is the balancer's own, for example of a health check.
                 if (addresses.Source is { } client)
-                    connection.SpeaksFor(client);
+                    connection.SetProxiedClient(client);
                 return true;
             }
 
             if (!connection.IsAlive && !connection.Input.IsEmpty)
-                return Refuse(session, "PROXY header is incomplete");
-            if (!await session.PauseAsync())
+                return Reject(session, "PROXY header is incomplete");
+            if (!await session.WaitForEventAsync())
                 return false;
         }
     }
@@ -50,15 +54,15 @@ internal static class ProxiedClient
     /// <summary>
     /// Refuses a startup packet that came without a header, or from an unknown address. True: the session is over.
     /// </summary>
-    internal static bool RefuseNameless(ClientSession session)
+    internal static bool TryRejectMissingHeader(ClientSession session)
     {
         if (EndIfLost(session))
             return true;
-        if (!session.Identity.IsNameless)
+        if (!session.Identity.LacksProxyHeader)
             return false;
         session.Host.Log.LoginFailed(
             session.LogName,
-            $"connections from {LoginRule.AddressOf(session)} must begin with a PROXY header (accept_proxy_from)"
+            $"connections from {LoginRule.GetClientAddress(session)} must begin with a PROXY header (accept_proxy_from)"
         );
         session.Fail(SqlState.InvalidAuthorization, "login rejected");
         return true;
@@ -67,12 +71,12 @@ internal static class ProxiedClient
     /// <summary>
     /// Refuses a header from an address that may not send one. True: there was one, and the session is over.
     /// </summary>
-    internal static bool RefuseHeader(ClientSession session)
+    internal static bool TryRejectUntrustedHeader(ClientSession session)
     {
-        if (!ProxyHeader.IsBegun(session.Connection.Input))
+        if (!ProxyHeader.HasSignature(session.Connection.Input))
             return false;
         if (!EndIfLost(session))
-            Refuse(session, $"PROXY header not allowed from {LoginRule.AddressOf(session)} (accept_proxy_from)");
+            Reject(session, $"PROXY header not allowed from {LoginRule.GetClientAddress(session)} (accept_proxy_from)");
         return true;
     }
 
@@ -88,7 +92,7 @@ internal static class ProxiedClient
         return true;
     }
 
-    private static bool Refuse(ClientSession session, string reason)
+    private static bool Reject(ClientSession session, string reason)
     {
         session.Host.Log.LoginFailed(session.LogName, reason);
         session.Finish(reason);

@@ -12,7 +12,7 @@ namespace Dcp.Server.Session;
 internal static class ReportedParameters
 {
     /// <summary>Sends the client the values that differ from what it was told.</summary>
-    internal static void Tell(ClientSession session, ParameterValues values)
+    internal static void SendChanges(ClientSession session, ParameterValues values)
     {
         if (ReferenceEquals(values, session.Reported))
             return;
@@ -26,18 +26,21 @@ internal static class ReportedParameters
         session.Reported = values;
     }
 
-    /// <summary>The same with the facts that the server has reported during an exchange or a prelude.</summary>
+    /// <summary>
+    /// The same with the server information that the server has reported during an intercepted request or a prepended
+    /// sync.
+    /// </summary>
     /// <param name="superuser">The value of is_superuser; null if it has not changed.</param>
-    internal static void Tell(ClientSession session, ParameterValues values, string? superuser)
+    internal static void SendChanges(ClientSession session, ParameterValues values, string? superuser)
     {
-        Tell(session, values);
-        foreach (var (name, value) in session.ToClient.TakeFacts())
+        SendChanges(session, values);
+        foreach (var (name, value) in session.ToClient.TakeServerInfo())
         {
             if (name == ParameterValues.Superuser)
                 ReportSuperuser(session, superuser);
             else
                 BackendMessages.WriteParameterStatus(session.Connection, name, value);
-            if (name == TargetRole.Recovery)
+            if (name == TargetRole.InHotStandby)
                 session.ToClient.IsReportedStandby = value == "on";
         }
 
@@ -48,29 +51,29 @@ internal static class ReportedParameters
     /// Compares a newly linked server's values with the client's. Defaults belong to the database, so the client is
     /// told of any difference that remains at the end of its request.
     /// </summary>
-    internal static void Compare(ClientSession session, ServerConnection server)
+    internal static void CompareWithServer(ClientSession session, ServerConnection server)
     {
         if (session.Reported.Matches(server.Reported))
         {
-            session.Reported = server.Reported = ParameterValues.Common(session.Reported, server.Reported);
+            session.Reported = server.Reported = ParameterValues.Canonicalize(session.Reported, server.Reported);
             return;
         }
 
-        server.OwesReports = true;
+        server.AwaitsParameterStatus = true;
         if (session.Reported.Count == 0)
             return;
 
         // The client has already written its request by these two.
-        Keep(session, server, SettingNames.Encoding);
-        Keep(session, server, SettingNames.Strings);
+        PreserveReportedValue(session, server, SettingNames.Encoding);
+        PreserveReportedValue(session, server, SettingNames.StandardStrings);
         if (server.Pool == session.Pool)
             return;
 
         // A read must have the same result on a standby whose configuration differs from the primary's.
-        foreach (var name in SettingNames.OfLiterals)
+        foreach (var name in SettingNames.LiteralSettings)
         {
             if (server.Defaults.Reported[name] != session.Pool!.Defaults[name])
-                Keep(session, server, name);
+                PreserveReportedValue(session, server, name);
         }
     }
 
@@ -78,61 +81,63 @@ internal static class ReportedParameters
     /// Accounts for the values that a server has reported during a transaction. A change that no statement explains
     /// comes from code that dcp took for harmless, or from a new default. Only the server can tell which.
     /// </summary>
-    internal static void Explain(ClientSession session, ServerConnection server)
+    internal static void ReconcileReports(ClientSession session, ServerConnection server)
     {
-        if (session.FollowedState is { } state)
+        if (session.StateTracker is { } state)
         {
-            const StateEffects explaining = StateEffects.Settings | StateEffects.Resets | StateEffects.Discards;
-            server.HasNewReports = !server.IsExplained(server.Overrides);
-            if (server.HasNewReports && (state.Seen & explaining) == 0)
-                state.Ran(StateEffects.AnySetting | StateEffects.Rescopes);
+            const StateEffects settingEffects = StateEffects.Settings | StateEffects.Resets | StateEffects.Discards;
+            server.HasNewReports = !server.MatchesReported(server.Overrides);
+            if (server.HasNewReports && (state.PendingEffects & settingEffects) == 0)
+                state.Record(StateEffects.AnySetting | StateEffects.ChangesScope);
 
             return;
         }
 
         // Without tracking, every change counts as the client's own, as in PgBouncer.
         server.HasNewReports = false;
-        foreach (var (name, usual) in server.Defaults.Reported.Items)
+        foreach (var (name, defaultValue) in server.Defaults.Reported.Items)
         {
-            if (server.IsExplained(name, server.Overrides))
+            if (server.MatchesReported(name, server.Overrides))
                 continue;
 
             var value = server.Reported[name]!;
-            server.Overrides = value == usual ? server.Overrides.Without(name) : server.Overrides.With(name, value);
-            session.Overrides = value == usual ? session.Overrides.Without(name) : session.Overrides.With(name, value);
+            server.Overrides =
+                value == defaultValue ? server.Overrides.Without(name) : server.Overrides.With(name, value);
+            session.Overrides =
+                value == defaultValue ? session.Overrides.Without(name) : session.Overrides.With(name, value);
         }
     }
 
     /// <summary>
-    /// Tells a client that was on a standby, and now has a server of a primary, with its next answer, as PostgreSQL
+    /// Tells a client that was on a standby, and now has a server of a primary, with its next response, as PostgreSQL
     /// reports a promotion.
     /// </summary>
     internal static void ReportPromotion(ClientSession session)
     {
         session.ToClient.IsReportedStandby = false;
-        BackendMessages.WriteParameterStatus(session.Connection, TargetRole.Recovery, "off");
+        BackendMessages.WriteParameterStatus(session.Connection, TargetRole.InHotStandby, "off");
     }
 
     /// <summary>Makes the value that the client was told its own, if the server has another default.</summary>
-    private static void Keep(ClientSession session, ServerConnection server, string name)
+    private static void PreserveReportedValue(ClientSession session, ServerConnection server, string name)
     {
         if (
             server.Defaults.Reported[name] is not null
-            && session.Reported[name] is { } told
-            && !server.Defaults.Reported.Has(name, told)
+            && session.Reported[name] is { } reported
+            && !server.Defaults.Reported.Has(name, reported)
             && session.Overrides[name] is null
         )
-            session.Overrides = session.Overrides.With(name, told);
+            session.Overrides = session.Overrides.With(name, reported);
     }
 
     private static void ReportSuperuser(ClientSession session, string? superuser)
     {
-        var told = session.ToClient.ReportedSuperuser;
-        if (superuser is null || superuser == told)
+        var reported = session.ToClient.ReportedSuperuser;
+        if (superuser is null || superuser == reported)
             return;
         session.ToClient.ReportedSuperuser = superuser;
         // A client that has come from another process was already told its server's value.
-        if (told is null)
+        if (reported is null)
             return;
         BackendMessages.WriteParameterStatus(session.Connection, ParameterValues.Superuser, superuser);
     }

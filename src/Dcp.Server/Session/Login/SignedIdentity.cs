@@ -16,7 +16,7 @@ namespace Dcp.Server.Session;
 internal sealed class SignedIdentity
 {
     private readonly IdentityConfig _config;
-    private readonly string _question;
+    private readonly string _sql;
     private readonly byte[]? _name;
 
     /// <param name="name">Null: the client has proved no name of the wanted kind, and the database gets none.</param>
@@ -24,7 +24,7 @@ internal sealed class SignedIdentity
     {
         _config = config;
         Name = name;
-        _question = $"SELECT pg_catalog.set_config({Quote.Text(config.Setting!)},$1,false)";
+        _sql = $"SELECT pg_catalog.set_config({Quote.Literal(config.Setting!)},$1,false)";
         _name = name is null ? null : Encoding.UTF8.GetBytes(name);
     }
 
@@ -38,49 +38,49 @@ internal sealed class SignedIdentity
     {
         if (entry.Identity.Setting is not { } setting)
             return true;
-        if (NameOf(entry.Identity, session.Identity) is null)
+        if (GetName(entry.Identity, session.Identity) is null)
         {
-            var way = entry.Identity.Source == IdentitySource.Principal ? "Kerberos" : "certificate";
+            var source = entry.Identity.Source == IdentitySource.Principal ? "Kerberos" : "certificate";
             session.Host.Log.LoginFailed(
                 session.LogName,
-                $"database \"{entry.Name}\" requires {way} authentication (identity)"
+                $"database \"{entry.Name}\" requires {source} authentication (identity)"
             );
             return session.Fail(SqlState.InvalidAuthorization, "login rejected");
         }
 
-        if (!session.Identity.Requested.Any(item => StartupParameters.SameName(item.Key, setting)))
+        if (!session.Identity.StartupParameters.Any(item => StartupParameters.IsSameName(item.Key, setting)))
             return true;
         return session.Fail(SqlState.ProtocolViolation, $"unsupported startup parameter: {setting}");
     }
 
     /// <summary>The name that a server needs when it is linked to this client; null if the entry wants none.</summary>
-    internal static SignedIdentity? Of(ClientSession session, ServerConnection server)
+    internal static SignedIdentity? GetOrCreate(ClientSession session, ServerConnection server)
     {
         var config = server.Pool.Database.Config.Identity;
         if (config.Setting is null)
             return null;
 
         // A reload may have changed the entry since the login.
-        if (!ReferenceEquals(session.Identity.Signed?._config, config))
+        if (!ReferenceEquals(session.Identity.SignedIdentity?._config, config))
         {
-            SignedIdentity signed = new(config, NameOf(config, session.Identity));
-            session.Identity = session.Identity with { Signed = signed };
+            SignedIdentity identity = new(config, GetName(config, session.Identity));
+            session.Identity = session.Identity with { SignedIdentity = identity };
         }
 
-        return session.Identity.Signed;
+        return session.Identity.SignedIdentity;
     }
 
     /// <summary>Writes the statement that sets the name, without a Sync.</summary>
     internal void Write(ServerConnection server)
     {
         var output = server.Connection!;
-        FrontendMessages.WriteParse(output, "", _question);
-        FrontendMessages.WriteBind(output, "", "", [], [Encoding.ASCII.GetBytes(ValueFor(server.ProcessId))], []);
+        FrontendMessages.WriteParse(output, "", _sql);
+        FrontendMessages.WriteBind(output, "", "", [], [Encoding.ASCII.GetBytes(Sign(server.ProcessId))], []);
         FrontendMessages.WriteExecute(output, ""u8);
     }
 
     /// <summary>The value of the setting for a server's process; empty without a name.</summary>
-    internal string ValueFor(int processId)
+    internal string Sign(int processId)
     {
         if (_name is null)
             return "";
@@ -90,7 +90,7 @@ internal sealed class SignedIdentity
         return Convert.ToHexStringLower(signature) + Convert.ToHexStringLower(_name);
     }
 
-    private static string? NameOf(IdentityConfig config, ClientIdentity identity) =>
+    private static string? GetName(IdentityConfig config, ClientIdentity identity) =>
         config.Source switch
         {
             IdentitySource.Certificate => identity.CertificateName,
@@ -101,8 +101,8 @@ internal sealed class SignedIdentity
     /// <summary>Sets the name in a round trip of its own. Returns the error; null after a success.</summary>
     internal async Task<ErrorFields?> SendAsync(ServerConnection server)
     {
-        var answer = await ServerQuery.AskAsync(server, _question, ValueFor(server.ProcessId));
-        server.Statements.ForgetUnnamed();
-        return answer.Error;
+        var result = await ServerQuery.QueryAsync(server, _sql, Sign(server.ProcessId));
+        server.Statements.ClearUnnamed();
+        return result.Error;
     }
 }

@@ -21,29 +21,29 @@ internal static class StartupOptions
     {
         requested = [];
         problem = "";
-        List<KeyValuePair<string, string>> written = [];
-        if (parameters.Options is { } options && !TryReadOptions(options, written))
+        List<KeyValuePair<string, string>> parsed = [];
+        if (parameters.Options is { } options && !TryReadOptions(options, parsed))
         {
             problem = "unsupported options startup parameter: only '-c config=val' and '--config=val' are allowed";
             return true;
         }
 
-        var inOptions = written.Count;
+        var optionCount = parsed.Count;
         for (var i = 0; i < parameters.Count; i++)
         {
             var name = parameters[i].Key;
             if (!StartupParameters.IsReserved(name) && !StartupParameters.IsProtocolOption(name))
-                written.Add(parameters[i]);
+                parsed.Add(parameters[i]);
         }
 
-        for (var i = 0; i < written.Count; i++)
+        for (var i = 0; i < parsed.Count; i++)
         {
-            var (name, value) = written[i];
-            if (rules.Takes(name, i < inOptions, out var refused))
-                Put(requested, name, value);
-            if (refused is null)
+            var (name, value) = parsed[i];
+            if (rules.Accepts(name, i < optionCount, out var rejection))
+                SetParameter(requested, name, value);
+            if (rejection is null)
                 continue;
-            problem = refused;
+            problem = rejection;
             return false;
         }
 
@@ -54,13 +54,17 @@ internal static class StartupOptions
     internal static void AddHost(List<KeyValuePair<string, string>> requested, string address)
     {
         const string parameter = "application_name";
-        var given = requested.Find(item => StartupParameters.SameName(item.Key, parameter)).Value;
-        Put(requested, parameter, $"{(string.IsNullOrEmpty(given) ? "app" : given)} - {address}");
+        var applicationName = requested.Find(item => StartupParameters.IsSameName(item.Key, parameter)).Value;
+        SetParameter(
+            requested,
+            parameter,
+            $"{(string.IsNullOrEmpty(applicationName) ? "app" : applicationName)} - {address}"
+        );
     }
 
     private static bool TryReadOptions(string options, List<KeyValuePair<string, string>> requested)
     {
-        var words = Words(options);
+        var words = SplitWords(options);
         for (var i = 0; i < words.Count; i++)
         {
             string setting;
@@ -98,7 +102,7 @@ internal static class StartupOptions
         return true;
     }
 
-    private static List<string> Words(string text)
+    private static List<string> SplitWords(string text)
     {
         List<string> words = [];
         StringBuilder word = new();
@@ -127,9 +131,9 @@ internal static class StartupOptions
     }
 
     /// <summary>Adds a parameter. If a name is repeated, the last value counts.</summary>
-    private static void Put(List<KeyValuePair<string, string>> requested, string name, string value)
+    private static void SetParameter(List<KeyValuePair<string, string>> requested, string name, string value)
     {
-        requested.RemoveAll(item => StartupParameters.SameName(item.Key, name));
+        requested.RemoveAll(item => StartupParameters.IsSameName(item.Key, name));
         requested.Add(new(name, value));
     }
 }

@@ -13,14 +13,14 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
     internal static readonly StartupRules None = new(NameList.Empty, NameList.Empty);
 
     /// <summary>The database has virtual clusters, and an option may name one.</summary>
-    internal bool TakesCluster { get; init; }
+    internal bool AcceptsClusterOption { get; init; }
 
     /// <summary>
     /// CockroachDB takes this at a login and never later, so a shared server cannot have it. It only tunes a buffer.
     /// </summary>
-    private const string LoginOnly = "results_buffer_size";
+    private const string LoginOnlySetting = "results_buffer_size";
 
-    private static readonly string[] s_usual =
+    private static readonly string[] s_standard =
     [
         "client_encoding",
         "DateStyle",
@@ -43,18 +43,18 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
     /// True if the parameter is used for the session. False with a problem if the client is refused, and without one if
     /// the parameter is dropped.
     /// </summary>
-    internal bool Takes(string name, bool inOptions, out string? problem)
+    internal bool Accepts(string name, bool inOptions, out string? problem)
     {
         problem = null;
-        if (inOptions && TakesCluster && name == VirtualCluster.Option)
+        if (inOptions && AcceptsClusterOption && name == VirtualCluster.Option)
             return true;
-        if (StartupParameters.SameName(LoginOnly, name))
+        if (StartupParameters.IsSameName(LoginOnlySetting, name))
             return false;
-        if (ignored.Names.Count == 0 || Has(s_usual, name) || Has(tracked.Names, name))
+        if (ignored.Names.Count == 0 || Contains(s_standard, name) || Contains(tracked.Names, name))
             return true;
-        if (Has(ignored.Names, name))
+        if (Contains(ignored.Names, name))
             return false;
-        if (Has(s_reported, name))
+        if (Contains(s_reported, name))
             return true;
         if (inOptions && ignored.Contains("options"))
             return false;
@@ -64,6 +64,6 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
         return false;
     }
 
-    private static bool Has(IReadOnlyList<string> names, string name) =>
-        names.Any(known => StartupParameters.SameName(known, name));
+    private static bool Contains(IReadOnlyList<string> names, string name) =>
+        names.Any(known => StartupParameters.IsSameName(known, name));
 }

@@ -13,18 +13,19 @@ internal static class StartupSwitches
     private const string IgnoredWithValue = "CDrv";
 
     /// <summary>
-    /// Reads the word at <paramref name="at"/>, and the next one if it is the value. False if there is no such switch.
+    /// Reads the word at <paramref name="index"/>, and the next one if it is the value. False if there is no such
+    /// switch.
     /// </summary>
-    internal static bool TryRead(List<string> words, ref int at, List<KeyValuePair<string, string>> settings)
+    internal static bool TryRead(List<string> words, ref int index, List<KeyValuePair<string, string>> settings)
     {
-        var word = words[at];
+        var word = words[index];
         if (word.Length < 2 || word[0] != '-')
             return false;
         for (var i = 1; i < word.Length; i++)
         {
             if (Ignored.Contains(word[i], StringComparison.Ordinal))
                 continue;
-            if (WithoutValue(word[i]) is { } flag)
+            if (ParseFlag(word[i]) is { } flag)
             {
                 settings.Add(flag);
                 continue;
@@ -33,20 +34,20 @@ internal static class StartupSwitches
             var value = word[(i + 1)..];
             if (value.Length == 0)
             {
-                if (++at == words.Count)
+                if (++index == words.Count)
                     return false;
-                value = words[at];
+                value = words[index];
             }
 
             if (IgnoredWithValue.Contains(word[i], StringComparison.Ordinal))
                 return true;
             if (word[i] == 'd')
             {
-                AddDebugging(value, settings);
+                AddDebugSettings(value, settings);
                 return true;
             }
 
-            if (WithValue(word[i], value) is not { } setting)
+            if (ParseValueSwitch(word[i], value) is not { } setting)
                 return false;
             settings.Add(setting);
             return true;
@@ -55,7 +56,7 @@ internal static class StartupSwitches
         return true;
     }
 
-    private static KeyValuePair<string, string>? WithoutValue(char letter) =>
+    private static KeyValuePair<string, string>? ParseFlag(char letter) =>
         letter switch
         {
             'e' => new("datestyle", "euro"),
@@ -68,7 +69,7 @@ internal static class StartupSwitches
             _ => null,
         };
 
-    private static KeyValuePair<string, string>? WithValue(char letter, string value) =>
+    private static KeyValuePair<string, string>? ParseValueSwitch(char letter, string value) =>
         letter switch
         {
             'B' => new("shared_buffers", value),
@@ -78,13 +79,13 @@ internal static class StartupSwitches
             'h' => new("listen_addresses", value),
             'k' => new("unix_socket_directories", value),
             'p' => new("port", value),
-            'f' => PlanWithout(value) is { } plan ? new($"enable_{plan}", "false") : null,
-            't' => StatisticsOf(value) is { } part ? new($"log_{part}_stats", "true") : null,
+            'f' => GetPlanTypeName(value) is { } plan ? new($"enable_{plan}", "false") : null,
+            't' => GetStatisticsName(value) is { } part ? new($"log_{part}_stats", "true") : null,
             _ => null,
         };
 
     /// <summary>Each level of <c>-d</c> includes the lower ones.</summary>
-    private static void AddDebugging(string value, List<KeyValuePair<string, string>> settings)
+    private static void AddDebugSettings(string value, List<KeyValuePair<string, string>> settings)
     {
         _ = int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var level);
         settings.Add(new("log_min_messages", level > 0 ? $"debug{level}" : "notice"));
@@ -98,7 +99,7 @@ internal static class StartupSwitches
             settings.Add(new("debug_print_rewritten", "true"));
     }
 
-    private static string? PlanWithout(string letter) =>
+    private static string? GetPlanTypeName(string letter) =>
         letter switch
         {
             "s" => "seqscan",
@@ -112,7 +113,7 @@ internal static class StartupSwitches
             _ => null,
         };
 
-    private static string? StatisticsOf(string letters) =>
+    private static string? GetStatisticsName(string letters) =>
         letters switch
         {
             "pa" or "parser" => "parser",

@@ -9,25 +9,25 @@ internal static class SystemRecord
     /// <summary>Larger than <c>struct passwd</c> and <c>struct group</c> on any system.</summary>
     private const int Size = 256;
 
-    private const int LeastRoom = 64 * 1024;
-    private const int MostRoom = 64 * 1024 * 1024;
+    private const int MinBufferSize = 64 * 1024;
+    private const int MaxBufferSize = 64 * 1024 * 1024;
 
-    /// <summary>ERANGE: the texts need more room.</summary>
-    private const int TooLong = 34;
+    /// <summary>ERANGE: the texts need a larger buffer.</summary>
+    private const int BufferTooSmall = 34;
 
     /// <summary>A function such as getpwnam_r, with what it looks for.</summary>
-    internal delegate int Search(nint record, nint room, nint length, out nint found);
+    internal delegate int Lookup(nint record, nint buffer, nint length, out nint found);
 
     /// <summary>Calls <paramref name="use"/> with the record. False if there is none.</summary>
-    internal static unsafe bool Find(Search search, Action<nint> use)
+    internal static unsafe bool TryFind(Lookup lookup, Action<nint> use)
     {
         var record = stackalloc byte[Size];
-        for (var length = LeastRoom; ; length *= 4)
+        for (var length = MinBufferSize; ; length *= 4)
         {
-            fixed (byte* room = new byte[length])
+            fixed (byte* buffer = new byte[length])
             {
-                var error = search((nint)record, (nint)room, length, out var found);
-                if (error == TooLong && length < MostRoom)
+                var error = lookup((nint)record, (nint)buffer, length, out var found);
+                if (error == BufferTooSmall && length < MaxBufferSize)
                     continue;
                 if (error != 0 || found == 0)
                     return false;

@@ -6,16 +6,16 @@ namespace Dcp.Server.Session;
 internal static partial class SystemUsers
 {
     /// <summary>The user's name; null if the id is unknown.</summary>
-    internal static string? NameOf(uint userId)
+    internal static string? GetName(uint userId)
     {
         string? name = null;
-        _ = SystemRecord.Find(
-            (record, room, length, out found) => GetUser(userId, record, room, length, out found),
+        _ = SystemRecord.TryFind(
+            (record, buffer, length, out found) => GetUser(userId, record, buffer, length, out found),
             record => name = Marshal.PtrToStringUTF8(Marshal.ReadIntPtr(record))
         );
         return name;
     }
 
     [LibraryImport("libc", EntryPoint = "getpwuid_r")]
-    private static partial int GetUser(uint userId, nint record, nint room, nint length, out nint found);
+    private static partial int GetUser(uint userId, nint record, nint buffer, nint length, out nint found);
 }

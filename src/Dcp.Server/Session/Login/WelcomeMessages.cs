@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Wire;
@@ -14,7 +14,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class WelcomeMessages
 {
-    private readonly Encoded?[] _recent = new Encoded?[8];
+    private readonly EncodedMessages?[] _recent = new EncodedMessages?[8];
     private int _next;
 
     internal void Write(ClientSession session, in WelcomeValues values)
@@ -27,12 +27,12 @@ internal sealed class WelcomeMessages
         );
     }
 
-    private Encoded Find(in WelcomeValues values)
+    private EncodedMessages Find(in WelcomeValues values)
     {
-        foreach (var known in _recent)
+        foreach (var cached in _recent)
         {
-            if (known is not null && known.Values.IsSameAs(values))
-                return known;
+            if (cached is not null && cached.Values.IsSameAs(values))
+                return cached;
         }
 
         _next = (_next + 1) % _recent.Length;
@@ -43,33 +43,42 @@ internal sealed class WelcomeMessages
         return _recent[_next] = Encode(values, bytes);
     }
 
-    private static Encoded Encode(in WelcomeValues values, ArrayBufferWriter<byte> bytes)
+    private static EncodedMessages Encode(in WelcomeValues values, ArrayBufferWriter<byte> bytes)
     {
         bytes.ResetWrittenCount();
         var (superuser, isStandby) = ((string?)null, false);
-        foreach (var (name, usual) in values.Reported)
+        foreach (var (name, defaultValue) in values.Reported)
         {
-            if (name is ParameterValues.PoolerVersion or ParameterValues.PoolerMode or ParameterValues.PoolerStatements)
+            if (
+                name
+                is ParameterValues.PoolerVersion
+                    or ParameterValues.PoolerMode
+                    or ParameterValues.PoolerMaxStatements
+            )
                 continue;
             var value = name switch
             {
-                ParameterValues.Superuser => superuser = values.Superuser ?? usual,
-                TargetRole.Recovery when values.InRecovery is { } inRecovery => inRecovery ? "on" : "off",
-                _ => values.Parameters[name] ?? usual,
+                ParameterValues.Superuser => superuser = values.Superuser ?? defaultValue,
+                TargetRole.InHotStandby when values.InRecovery is { } inRecovery => inRecovery ? "on" : "off",
+                _ => values.Parameters[name] ?? defaultValue,
             };
-            isStandby |= name == TargetRole.Recovery && value == "on";
+            isStandby |= name == TargetRole.InHotStandby && value == "on";
             BackendMessages.WriteParameterStatus(bytes, name, value);
         }
 
         // These tell drivers that there is a pooler, and which of their features it supports.
         var statements = values.MaxStatements.ToString(CultureInfo.InvariantCulture);
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersion, PeerVersion.Number);
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMode, Kinds.PoolMode.Format(values.Mode));
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerStatements, statements);
-        return new Encoded(values, bytes, superuser, isStandby);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersion, PgBouncerVersion.Number);
+        BackendMessages.WriteParameterStatus(
+            bytes,
+            ParameterValues.PoolerMode,
+            ValueKinds.PoolMode.Format(values.Mode)
+        );
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMaxStatements, statements);
+        return new EncodedMessages(values, bytes, superuser, isStandby);
     }
 
-    private sealed record Encoded(
+    private sealed record EncodedMessages(
         WelcomeValues Values,
         ArrayBufferWriter<byte> Bytes,
         string? Superuser,

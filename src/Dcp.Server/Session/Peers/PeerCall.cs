@@ -7,35 +7,35 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// One cancel request between two peers, on a connection of its own. The called side sends a greeting with a salt. The
-/// caller sends its own salt and the sealed request. The sealed answer says whether the client was there. All messages
-/// have a fixed length. On the connection's reactor.
+/// caller sends its own salt and the sealed request. The sealed response says whether the client was there. All
+/// messages have a fixed length. On the connection's reactor.
 /// </summary>
 internal sealed class PeerCall : IDisposable
 {
     /// <summary>The longest secret that dcp gives to a client.</summary>
-    internal const int LongestSecret = 32;
+    internal const int MaxSecretLength = 32;
 
     /// <summary>The process id, the length of the secret, and the secret with padding.</summary>
-    private const int RequestLength = sizeof(int) + 1 + LongestSecret;
+    private const int RequestLength = sizeof(int) + 1 + MaxSecretLength;
 
     private readonly Connection _connection;
     private readonly Signal _signal;
     private readonly Deadline _deadline;
 
     /// <summary>Takes the connection, and closes it when it is disposed.</summary>
-    /// <param name="limit">The time within which the other side's messages must arrive.</param>
-    internal PeerCall(Connection connection, TimeSpan limit)
+    /// <param name="timeout">The time within which the other side's messages must arrive.</param>
+    internal PeerCall(Connection connection, TimeSpan timeout)
     {
         _connection = connection;
         connection.Owner = _signal = new Signal(connection.Reactor);
-        _deadline = new Deadline(_signal, limit);
+        _deadline = new Deadline(_signal, timeout);
     }
 
     /// <summary>The protocol and its version.</summary>
     private static ReadOnlySpan<byte> Magic => "dcp-peer-1"u8;
 
     /// <summary>Sends a request. True if the peer has the client.</summary>
-    internal async Task<bool> AskAsync(SigningKey key, int processId, byte[] secret)
+    internal async Task<bool> SendRequestAsync(SigningKey key, int processId, byte[] secret)
     {
         if (await ReadAsync(Magic.Length + PeerCipher.SaltLength) is not { } greeting || !greeting.StartsWith(Magic))
             return false;
@@ -46,13 +46,13 @@ internal sealed class PeerCall : IDisposable
         request[sizeof(int)] = (byte)secret.Length;
         secret.CopyTo(request, sizeof(int) + 1);
         Send([.. salt, .. cipher.Seal(PeerCipher.Kind.Request, request)]);
-        return await ReadAsync(1 + PeerCipher.TagLength) is { } answer
-            && cipher.Open(PeerCipher.Kind.Answer, answer) is [1];
+        return await ReadAsync(1 + PeerCipher.TagLength) is { } response
+            && cipher.Open(PeerCipher.Kind.Response, response) is [1];
     }
 
     /// <summary>Receives a request and answers it. False if one has arrived that does not fit the key.</summary>
     /// <param name="cancel">Cancels by process id and secret, and returns whether the client is here.</param>
-    internal async Task<bool> AnswerAsync(SigningKey key, Func<int, byte[], Task<bool>> cancel)
+    internal async Task<bool> HandleRequestAsync(SigningKey key, Func<int, byte[], Task<bool>> cancel)
     {
         byte[] greeting = [.. Magic, .. RandomNumberGenerator.GetBytes(PeerCipher.SaltLength)];
         Send(greeting);
@@ -61,9 +61,9 @@ internal sealed class PeerCall : IDisposable
         PeerCipher cipher = new(key, greeting, message.AsSpan(0, PeerCipher.SaltLength));
         if (cipher.Open(PeerCipher.Kind.Request, message.AsSpan(PeerCipher.SaltLength)) is not { } request)
             return false;
-        var secret = request.AsSpan(sizeof(int) + 1, Math.Min((int)request[sizeof(int)], LongestSecret)).ToArray();
-        var isHere = await cancel(BinaryPrimitives.ReadInt32BigEndian(request), secret);
-        Send(cipher.Seal(PeerCipher.Kind.Answer, [isHere ? (byte)1 : (byte)0]));
+        var secret = request.AsSpan(sizeof(int) + 1, Math.Min((int)request[sizeof(int)], MaxSecretLength)).ToArray();
+        var isFound = await cancel(BinaryPrimitives.ReadInt32BigEndian(request), secret);
+        Send(cipher.Seal(PeerCipher.Kind.Response, [isFound ? (byte)1 : (byte)0]));
         return true;
     }
 
@@ -86,7 +86,7 @@ internal sealed class PeerCall : IDisposable
     {
         while (_connection.Input.Length < length)
         {
-            if (!_connection.IsAlive || _deadline.IsOver)
+            if (!_connection.IsAlive || _deadline.IsExpired)
                 return null;
             await _signal.WaitAsync();
         }

@@ -8,27 +8,27 @@ namespace Dcp.Server.Session;
 /// random number of each side, so a recorded message is useless on another connection. Requests are encrypted because
 /// they hold a cancel key, and another pod may have been given a peer's address.
 /// </summary>
-internal sealed class PeerCipher(SigningKey shared, ReadOnlySpan<byte> greeting, ReadOnlySpan<byte> salt)
+internal sealed class PeerCipher(SigningKey sharedKey, ReadOnlySpan<byte> greeting, ReadOnlySpan<byte> salt)
 {
     internal const int SaltLength = 16;
     internal const int TagLength = 16;
 
     private const int NonceLength = 12;
 
-    private readonly byte[] _key = HMACSHA256.HashData(shared.Bytes, [.. greeting, .. salt]);
+    private readonly byte[] _key = HMACSHA256.HashData(sharedKey.Bytes, [.. greeting, .. salt]);
 
     /// <summary>The kind of a message is its nonce, because a connection has one of each.</summary>
     internal enum Kind : byte
     {
         Request,
-        Answer,
+        Response,
     }
 
     internal byte[] Seal(Kind kind, ReadOnlySpan<byte> text)
     {
         var message = new byte[text.Length + TagLength];
         using AesGcm aes = new(_key, TagLength);
-        aes.Encrypt(NonceOf(kind), text, message.AsSpan(0, text.Length), message.AsSpan(text.Length));
+        aes.Encrypt(CreateNonce(kind), text, message.AsSpan(0, text.Length), message.AsSpan(text.Length));
         return message;
     }
 
@@ -39,7 +39,7 @@ internal sealed class PeerCipher(SigningKey shared, ReadOnlySpan<byte> greeting,
         using AesGcm aes = new(_key, TagLength);
         try
         {
-            aes.Decrypt(NonceOf(kind), message[..text.Length], message[text.Length..], text);
+            aes.Decrypt(CreateNonce(kind), message[..text.Length], message[text.Length..], text);
             return text;
         }
         catch (AuthenticationTagMismatchException)
@@ -48,7 +48,7 @@ internal sealed class PeerCipher(SigningKey shared, ReadOnlySpan<byte> greeting,
         }
     }
 
-    private static byte[] NonceOf(Kind kind)
+    private static byte[] CreateNonce(Kind kind)
     {
         var nonce = new byte[NonceLength];
         nonce[0] = (byte)kind;

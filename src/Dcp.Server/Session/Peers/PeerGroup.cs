@@ -11,38 +11,38 @@ namespace Dcp.Server.Session;
 /// The dcp that peer_dns_name leads to. DNS alone says who they are: there are no ids and no membership protocol. A
 /// cancel request for an unknown client goes to all of them. On any reactor.
 /// </summary>
-/// <param name="isOwn">Returns whether an address is one of this process. It may block.</param>
-internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddress, bool> isOwn)
+/// <param name="isLocalAddress">Returns whether an address is one of this process. It may block.</param>
+internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddress, bool> isLocalAddress)
 {
     /// <summary>Limit of pending requests, so that random keys cannot flood the peers.</summary>
-    private const int MostUnderWay = 256;
+    private const int MaxInFlight = 256;
 
     /// <summary>A platform may remove an address while its dcp still finishes transactions.</summary>
-    private static readonly TimeSpan s_memory = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_peerRetention = TimeSpan.FromSeconds(60);
 
     /// <summary>A platform that lists only ready pods would never list one that waits for it.</summary>
-    private static readonly TimeSpan s_longestUnlisted = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_maxUnlistedTime = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan s_connectLimit = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_answerLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly TimeProvider _clock = host.Reactors[0].Clock;
-    private readonly long _started = host.Reactors[0].Clock.GetTimestamp();
+    private readonly long _startedAt = host.Reactors[0].Clock.GetTimestamp();
 
     /// <summary>The other peers, with the time at which DNS last listed each.</summary>
-    private readonly Dictionary<IPEndPoint, long> _seen = [];
-    private volatile IPEndPoint[] _others = [];
+    private readonly Dictionary<IPEndPoint, long> _lastSeenAt = [];
+    private volatile IPEndPoint[] _otherPeers = [];
     private volatile bool _wasListed;
-    private int _underWay;
+    private int _inFlight;
 
     /// <summary>The other peers that DNS lists now.</summary>
-    internal IReadOnlyList<IPEndPoint> Others => _others;
+    internal IReadOnlyList<IPEndPoint> OtherPeers => _otherPeers;
 
     /// <summary>The peers cannot know this process yet, so cancel requests for its clients would be lost.</summary>
-    internal bool IsUnknown => !_wasListed && _clock.GetElapsedTime(_started) < s_longestUnlisted;
+    internal bool IsUnlisted => !_wasListed && _clock.GetElapsedTime(_startedAt) < s_maxUnlistedTime;
 
-    /// <summary>Looks the name up, unless that has just happened. If DNS fails, its last answer stays.</summary>
+    /// <summary>Looks the name up, unless that has just happened. If DNS fails, its last response stays.</summary>
     internal async Task RefreshAsync()
     {
         var settings = host.Settings;
@@ -56,15 +56,21 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
             ? AddressFamily.InterNetwork
             : AddressFamily.InterNetworkV6;
         IPEndPoint[] listed = [.. all.Where(peer => peer.AddressFamily == family).Distinct()];
-        var others = await Reactor.Current!.OffloadAsync(() => Array.FindAll(listed, peer => !isOwn(peer.Address)));
-        lock (_gate)
+        var others = await Reactor.Current!.OffloadAsync(() =>
+            Array.FindAll(listed, peer => !isLocalAddress(peer.Address))
+        );
+        lock (_lock)
         {
-            _others = others;
+            _otherPeers = others;
             _wasListed |= others.Length < listed.Length;
             foreach (var peer in others)
-                _seen[peer] = _clock.GetTimestamp();
-            foreach (var (peer, _) in _seen.Where(one => _clock.GetElapsedTime(one.Value) > s_memory).ToArray())
-                _seen.Remove(peer);
+                _lastSeenAt[peer] = _clock.GetTimestamp();
+            foreach (
+                var (peer, _) in _lastSeenAt
+                    .Where(candidate => _clock.GetElapsedTime(candidate.Value) > s_peerRetention)
+                    .ToArray()
+            )
+                _lastSeenAt.Remove(peer);
         }
     }
 
@@ -73,37 +79,37 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     {
         try
         {
-            if (Interlocked.Increment(ref _underWay) > MostUnderWay || secret.Length > PeerCall.LongestSecret)
+            if (Interlocked.Increment(ref _inFlight) > MaxInFlight || secret.Length > PeerCall.MaxSecretLength)
                 return false;
-            var known = Known();
-            return await AnyAsync([.. known.Select(AskAsync), AskNewAsync(known)]);
+            var peers = GetKnownPeers();
+            return await AnySucceedsAsync([.. peers.Select(CallAsync), CallNewPeersAsync(peers)]);
         }
         finally
         {
-            Interlocked.Decrement(ref _underWay);
+            Interlocked.Decrement(ref _inFlight);
         }
 
         // The client may be on a peer that has started since the last lookup.
-        async Task<bool> AskNewAsync(IPEndPoint[] asked)
+        async Task<bool> CallNewPeersAsync(IPEndPoint[] called)
         {
             await RefreshAsync();
-            return await AnyAsync([.. Known().Except(asked).Select(AskAsync)]);
+            return await AnySucceedsAsync([.. GetKnownPeers().Except(called).Select(CallAsync)]);
         }
 
-        async Task<bool> AskAsync(IPEndPoint peer)
+        async Task<bool> CallAsync(IPEndPoint peer)
         {
             var settings = host.Settings;
             if (settings.PeerKey is not { } key)
                 return false;
-            var result = await Reactor.Current!.ConnectAsync(peer, SocketOptions.Of(settings), s_connectLimit);
+            var result = await Reactor.Current!.ConnectAsync(peer, SocketOptions.From(settings), s_connectTimeout);
             if (result.Connection is not { } connection)
                 return false;
-            using PeerCall call = new(connection, s_answerLimit);
-            return await call.AskAsync(key, processId, secret);
+            using PeerCall call = new(connection, s_responseTimeout);
+            return await call.SendRequestAsync(key, processId, secret);
         }
     }
 
-    private static async Task<bool> AnyAsync(List<Task<bool>> calls)
+    private static async Task<bool> AnySucceedsAsync(List<Task<bool>> calls)
     {
         while (calls.Count > 0)
         {
@@ -116,9 +122,9 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
         return false;
     }
 
-    private IPEndPoint[] Known()
+    private IPEndPoint[] GetKnownPeers()
     {
-        lock (_gate)
-            return [.. _seen.Keys];
+        lock (_lock)
+            return [.. _lastSeenAt.Keys];
     }
 }

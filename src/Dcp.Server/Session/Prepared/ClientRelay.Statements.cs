@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Dcp.Server.Pools;
-using Dcp.Server.Statements;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -12,213 +12,223 @@ namespace Dcp.Server.Session;
 /// </content>
 internal partial struct ClientRelay
 {
-    private enum Taken : byte
+    private enum Handling : byte
     {
         /// <summary>The message stays in the input, until more of it has arrived or the client has a server.</summary>
-        Not,
+        Deferred,
 
         /// <summary>The message has been dealt with.</summary>
-        Whole,
+        Handled,
 
         /// <summary>The message is handled like any other.</summary>
-        AsAnyOther,
+        Default,
     }
 
-    private static bool IsAboutStatements(byte type) => type == (byte)FrontendCode.Query || StatementHead.IsIn(type);
+    private static bool MayNameStatement(byte type) =>
+        type == (byte)FrontendCode.Query || StatementHeader.AppliesTo(type);
 
-    /// <summary>Handles a message for which <see cref="IsAboutStatements"/> is true.</summary>
-    private Taken Take(
+    /// <summary>Handles a message for which <see cref="MayNameStatement"/> is true.</summary>
+    private Handling HandleStatementMessage(
         ServerConnection? server,
         StatementRelay statements,
-        Gearbox? gears,
+        RequestPlanner? planner,
         ref RelayCursor cursor,
-        out RelayStep step
+        out RelayResult result
     )
     {
-        step = RelayStep.NeedInput;
-        var rest = cursor.Rest;
+        result = RelayResult.NeedInput;
+        var rest = cursor.Remaining;
         var isQuery = rest[0] == (byte)FrontendCode.Query;
         if (rest.Length < MessageScanner.HeaderSize)
-            return Taken.Not;
+            return Handling.Deferred;
         var length = BinaryPrimitives.ReadInt32BigEndian(rest[1..]);
         if (length < 4 || length > maxLength)
-            return Taken.AsAnyOther;
+            return Handling.Default;
         if (isQuery)
-            return TakeDeallocation(server, statements, gears!, length, ref cursor, out step);
+            return HandleDeallocate(server, statements, planner!, length, ref cursor, out result);
         var type = (FrontendCode)rest[0];
-        var whole = length < rest.Length;
-        var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
-        if (!StatementHead.TryRead(type, body, out var head))
-            return whole ? Taken.AsAnyOther : AwaitName(body, out step);
+        var isComplete = length < rest.Length;
+        var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
+        if (!StatementHeader.TryRead(type, body, out var head))
+            return isComplete ? Handling.Default : AwaitName(body, out result);
 
         // Data after the single name is an error, which the server reports.
-        var isOdd = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != head.NameEnd;
-        if (head.IsPortal || isOdd || server is { Replies.IsIgnoring: true })
-            return Taken.AsAnyOther;
+        var hasTrailingData = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != head.NameEnd;
+        if (head.IsPortal || hasTrailingData || server is { Replies.IsIgnoringRequests: true })
+            return Handling.Default;
         if (
             type == FrontendCode.Parse
-            && !whole
-            && LongMessage.TakesParse(head.Name, length, hasServer: server is not null)
+            && !isComplete
+            && LongMessage.ShouldBufferParse(head.Name, length, hasServer: server is not null)
         )
-            return TakeLong(type, body, length, ref cursor, out step);
-        step = RelayStep.NeedServer;
+            return BeginLongMessage(type, body, length, ref cursor, out result);
+        result = RelayResult.NeedServer;
         if (server is null)
-            return Taken.Not;
-        step = RelayStep.NeedInput;
-        if (type == FrontendCode.Bind && !whole && LongMessage.TakesBind(statements.FactsOf(head.Name), length))
-            return TakeLong(type, body, length, ref cursor, out step);
+            return Handling.Deferred;
+        result = RelayResult.NeedInput;
+        if (
+            type == FrontendCode.Bind
+            && !isComplete
+            && LongMessage.ShouldBufferBind(statements.GetAnalysis(head.Name), length)
+        )
+            return BeginLongMessage(type, body, length, ref cursor, out result);
         var afterName = body[head.NameEnd..];
         cursor.Flush();
-        var facts = type == FrontendCode.Parse ? gears!.InFront(whole ? afterName : default) : default;
-        if (type == FrontendCode.Parse && statements.RefusalOf(server, afterName, facts) is { } refusal)
+        var analysis = type == FrontendCode.Parse ? planner!.AnalyzeNext(isComplete ? afterName : default) : default;
+        if (type == FrontendCode.Parse && statements.GetRejection(server, afterName, analysis) is { } rejection)
         {
-            RefusedRequest.SendParse(server, refusal);
-            return PassOver(length, ref cursor);
+            RejectedRequest.SendParse(server, rejection);
+            return SkipMessage(length, ref cursor);
         }
 
         if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
-            return Refuse(StatementLimits.TooMuch, out step);
+            return Reject(StatementLimits.MemoryLimitMessage, out result);
 
-        if (statements.DependsOnAnswers(server, type, head.Name, afterName))
+        if (statements.MustAwaitResponses(server, type, head.Name, afterName))
         {
-            step = RelayStep.NeedAnswers;
-            return Taken.Not;
+            result = RelayResult.NeedResponses;
+            return Handling.Deferred;
         }
 
-        if (statements.IsChanged(server, type, head.Name))
+        if (statements.HasShapeChanged(server, type, head.Name))
         {
-            RefusedRequest.SendBind(server, StatementErrors.Changed);
-            return PassOver(length, ref cursor);
+            RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
+            return SkipMessage(length, ref cursor);
         }
 
-        Replace(server, statements, gears!, head, length, ref cursor);
-        return Taken.Whole;
+        ForwardRenamed(server, statements, planner!, head, length, ref cursor);
+        return Handling.Handled;
     }
 
-    private Taken AwaitName(ReadOnlySpan<byte> body, out RelayStep step)
+    private Handling AwaitName(ReadOnlySpan<byte> body, out RelayResult result)
     {
-        step = RelayStep.NeedInput;
-        return body.Length < StatementHead.Longest
-            ? Taken.Not
-            : Refuse($"statement name is longer than {StatementHead.Longest >> 10} kB", out step);
+        result = RelayResult.NeedInput;
+        return body.Length < StatementHeader.MaxLength
+            ? Handling.Deferred
+            : Reject($"statement name is longer than {StatementHeader.MaxLength >> 10} kB", out result);
     }
 
-    private Taken Refuse(string violation, out RelayStep step)
+    private Handling Reject(string violation, out RelayResult result)
     {
-        step = Refuse(violation);
-        return Taken.Not;
+        result = Reject(violation);
+        return Handling.Deferred;
     }
 
     /// <summary>Begins to collect a message that is longer than the input holds.</summary>
-    private Taken TakeLong(
+    private Handling BeginLongMessage(
         FrontendCode type,
         ReadOnlySpan<byte> body,
         int length,
         ref RelayCursor cursor,
-        out RelayStep step
+        out RelayResult result
     )
     {
-        step = RelayStep.NeedInput;
-        if (length > StatementLimits.Longest)
-            return Refuse(StatementLimits.TooLong, out step);
-        _long = new LongMessage(type, length - 4);
-        _long.Add(body);
-        cursor.Drop(cursor.Rest.Length);
-        return Taken.Whole;
+        result = RelayResult.NeedInput;
+        if (length > StatementLimits.MaxLength)
+            return Reject(StatementLimits.TooLongMessage, out result);
+        _longMessage = new LongMessage(type, length - 4);
+        _longMessage.Add(body);
+        cursor.Drop(cursor.Remaining.Length);
+        return Handling.Handled;
     }
 
     /// <summary>Handles a DEALLOCATE, because the server knows the statement by another name.</summary>
-    private Taken TakeDeallocation(
+    private Handling HandleDeallocate(
         ServerConnection? server,
         StatementRelay statements,
-        Gearbox gears,
+        RequestPlanner planner,
         int length,
         ref RelayCursor cursor,
-        out RelayStep step
+        out RelayResult result
     )
     {
-        step = RelayStep.NeedInput;
-        var rest = cursor.Rest;
-        if (server is null || length >= rest.Length || server.Replies.IsIgnoring)
-            return Taken.AsAnyOther;
+        result = RelayResult.NeedInput;
+        var rest = cursor.Remaining;
+        if (server is null || length >= rest.Length || server.Replies.IsIgnoringRequests)
+            return Handling.Default;
         var sql = rest[MessageScanner.HeaderSize..(length + 1)];
-        if (gears.InFront(sql).Details?.Deallocates is not { } name)
-            return Taken.AsAnyOther;
+        if (planner.AnalyzeNext(sql).Details?.DeallocatedName is not { } name)
+            return Handling.Default;
         cursor.Flush();
-        if (statements.DependsOnAnswers(server, FrontendCode.Close, name, default))
+        if (statements.MustAwaitResponses(server, FrontendCode.Close, name, default))
         {
-            step = RelayStep.NeedAnswers;
-            return Taken.Not;
+            result = RelayResult.NeedResponses;
+            return Handling.Deferred;
         }
 
-        return statements.Deallocate(server, name) ? PassOver(length, ref cursor) : Taken.AsAnyOther;
+        return statements.TryDeallocate(server, name) ? SkipMessage(length, ref cursor) : Handling.Default;
     }
 
     /// <summary>Drops the message, so that the server receives nothing of it.</summary>
-    private Taken PassOver(int length, ref RelayCursor cursor)
+    private Handling SkipMessage(int length, ref RelayCursor cursor)
     {
-        cursor.Drop(Arrived(cursor.Rest, length, forwardsRest: false));
-        return Taken.Whole;
+        cursor.Drop(BeginStreaming(cursor.Remaining, length, forwardsRest: false));
+        return Handling.Handled;
     }
 
     /// <summary>
     /// The number of bytes of the message that have arrived. If more will follow, the scanner is set to stream them.
     /// </summary>
-    private int Arrived(ReadOnlySpan<byte> rest, int length, bool forwardsRest)
+    private int BeginStreaming(ReadOnlySpan<byte> rest, int length, bool forwardsRest)
     {
         if (length < rest.Length)
             return length + 1;
-        _scanner.Next(rest, out var taken);
-        _scanner.Next(rest[taken..], out _);
-        _forwarding = forwardsRest;
+        _scanner.Next(rest, out var consumed);
+        _scanner.Next(rest[consumed..], out _);
+        _isForwarding = forwardsRest;
         return rest.Length;
     }
 
     /// <summary>
     /// Sends the message with the server's name for its statement, drops it, or leaves it to be sent as it is.
     /// </summary>
-    private void Replace(
+    private void ForwardRenamed(
         ServerConnection server,
         StatementRelay statements,
-        Gearbox gears,
-        in StatementHead head,
+        RequestPlanner planner,
+        in StatementHeader head,
         int length,
         ref RelayCursor cursor
     )
     {
-        var rest = cursor.Rest;
-        var whole = length < rest.Length;
+        var rest = cursor.Remaining;
+        var isComplete = length < rest.Length;
         var type = (FrontendCode)rest[0];
-        var body = rest[MessageScanner.HeaderSize..(whole ? length + 1 : rest.Length)];
-        gears.Prepares(type, body);
-        var drops = false;
+        var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
+        planner.OnTrackedMessage(type, body);
+        var shouldDrop = false;
         ReadOnlySpan<byte> name = default;
         switch (type)
         {
             case FrontendCode.Parse when !head.Name.IsEmpty:
-                statements.Parse(server, head.Name, body[head.NameEnd..]);
-                drops = true;
+                statements.HandleParse(server, head.Name, body[head.NameEnd..]);
+                shouldDrop = true;
                 break;
             case FrontendCode.Parse:
-                drops = statements.ParseUnnamed(server, body[head.NameEnd..], whole, gears.InFront(default));
+                shouldDrop = statements.HandleUnnamedParse(
+                    server,
+                    body[head.NameEnd..],
+                    isComplete,
+                    planner.AnalyzeNext(default)
+                );
                 break;
             case FrontendCode.Close:
-                drops = !statements.Close(server, head.Name);
+                shouldDrop = !statements.HandleClose(server, head.Name);
                 break;
             case FrontendCode.Bind:
-                name = statements.Use(server, Request.Bind, head.Name, whole ? body : default);
+                name = statements.HandleBindOrDescribe(server, Request.Bind, head.Name, isComplete ? body : default);
                 break;
             default:
-                name = statements.Use(server, Request.Describe, head.Name);
+                name = statements.HandleBindOrDescribe(server, Request.Describe, head.Name);
                 break;
         }
 
         var replaced = name.IsEmpty
             ? 0
             : MessageScanner.HeaderSize + head.WriteRenamed(server.Connection!, type, length, body, name);
-        var arrived = Arrived(rest, length, forwardsRest: true);
-        var dropped = drops ? arrived : replaced;
+        var arrived = BeginStreaming(rest, length, forwardsRest: true);
+        var dropped = shouldDrop ? arrived : replaced;
         cursor.Drop(dropped);
-        cursor.Pass(arrived - dropped);
+        cursor.Forward(arrived - dropped);
     }
 }

@@ -1,7 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -10,77 +10,77 @@ namespace Dcp.Server.Session;
 /// <param name="length">The length of the body.</param>
 internal sealed class LongMessage(FrontendCode type, int length)
 {
-    private readonly LongText _text = new(length);
+    private readonly MessageBodyBuffer _buffer = new(length);
 
     internal FrontendCode Type => type;
 
     /// <summary>
     /// An unnamed Parse is collected too, so that another server can receive it later, unless it is too long for that.
     /// </summary>
-    internal static bool TakesParse(ReadOnlySpan<byte> name, int length, bool hasServer) =>
-        !name.IsEmpty || (hasServer && length <= StatementLimits.Longest);
+    internal static bool ShouldBufferParse(ReadOnlySpan<byte> name, int length, bool hasServer) =>
+        !name.IsEmpty || (hasServer && length <= StatementLimits.MaxLength);
 
     /// <summary>A Bind is collected if its parameters say which setting changes, or for how long.</summary>
-    internal static bool TakesBind(in TextFacts facts, int length)
+    internal static bool ShouldBufferBind(in SqlAnalysis analysis, int length)
     {
-        foreach (var step in facts.Steps)
+        foreach (var step in analysis.Steps)
         {
             if (step.Name.Parameter != 0 || step.Value.Parameter != 0 || step.IsLocal.Parameter != 0)
-                return length <= StatementLimits.Longest;
+                return length <= StatementLimits.MaxLength;
         }
 
         return false;
     }
 
-    internal void Add(ReadOnlySpan<byte> part) => _text.Add(part);
+    internal void Add(ReadOnlySpan<byte> part) => _buffer.Add(part);
 
-    internal void Free() => _text.Free();
+    internal void Free() => _buffer.Free();
 
     /// <summary>
-    /// Collects the part that has arrived, and sends the message once it is complete. Null if it was sent. Violation:
-    /// the client has too many statements.
+    /// Collects the part that has arrived, and sends the message once it is complete. Null if it was sent.
+    /// ClientViolation: the client has too many statements.
     /// </summary>
-    internal RelayStep? Continue(
+    internal RelayResult? Continue(
         Connection client,
         ServerConnection? server,
         StatementRelay? statements,
-        Gearbox? gears
+        RequestPlanner? planner
     )
     {
-        var part = Math.Min(_text.Missing, client.Input.Length);
-        _text.Add(client.Input[..part]);
+        var part = Math.Min(_buffer.RemainingLength, client.Input.Length);
+        _buffer.Add(client.Input[..part]);
         client.Consume(part);
-        if (!_text.IsWhole)
-            return RelayStep.NeedInput;
+        if (!_buffer.IsComplete)
+            return RelayResult.NeedInput;
         if (server is null)
-            return RelayStep.NeedServer;
-        var body = _text.Body;
-        StatementHead.TryRead(type, body, out var head);
-        if (statements is null || server.Replies.IsIgnoring)
+            return RelayResult.NeedServer;
+        var body = _buffer.Body;
+        StatementHeader.TryRead(type, body, out var head);
+        if (statements is null || server.Replies.IsIgnoringRequests)
         {
-            server.Replies.Sent(type == FrontendCode.Parse ? Request.Parse : Request.Bind);
+            server.Replies.OnSent(type == FrontendCode.Parse ? Request.Parse : Request.Bind);
             head.Write(server.Connection!, type, body, head.Name);
         }
         else if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
         {
-            return RelayStep.Violation;
+            return RelayResult.ClientViolation;
         }
-        else if (statements.DependsOnAnswers(server, type, head.Name, body[head.NameEnd..]))
+        else if (statements.MustAwaitResponses(server, type, head.Name, body[head.NameEnd..]))
         {
-            return RelayStep.NeedAnswers;
+            return RelayResult.NeedResponses;
         }
         else if (type == FrontendCode.Parse)
         {
-            statements.ParseLong(server, head.Name, body[head.NameEnd..]);
+            statements.HandleLongParse(server, head.Name, body[head.NameEnd..]);
         }
-        else if (statements.IsChanged(server, type, head.Name))
+        else if (statements.HasShapeChanged(server, type, head.Name))
         {
-            RefusedRequest.SendBind(server, StatementErrors.Changed);
+            RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
         }
         else
         {
-            gears!.Prepares(type, body);
-            var name = statements.Use(server, Request.Bind, head.Name, body);
+            planner!.OnTrackedMessage(type, body);
+            var name = statements.HandleBindOrDescribe(server, Request.Bind, head.Name, body);
             head.Write(server.Connection!, type, body, name.IsEmpty ? head.Name : name);
         }
 

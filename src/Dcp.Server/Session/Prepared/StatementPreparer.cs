@@ -1,6 +1,6 @@
 using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -12,168 +12,181 @@ namespace Dcp.Server.Session;
 internal readonly struct StatementPreparer(ClientSession session, StatementScope scope, ServerConnection server)
 {
     /// <summary>Sends the client's own Parse, unless the server has a copy that will do.</summary>
-    internal void Parse(ClientStatement named)
+    internal void Parse(ClientStatement clientStatement)
     {
         // Otherwise a new statement might fail now, so the server has to prepare it again.
-        if (server.Replies.IsCalm && Accepted(named) is not null)
+        if (server.Replies.CanParseSafely && FindUsableCopy(clientStatement) is not null)
         {
-            server.Statements.Use(named.Statement);
-            server.Replies.Sent(
+            server.Statements.TryTouch(clientStatement.Statement);
+            server.Replies.OnSent(
                 new PendingRequest
                 {
                     Request = Request.Parse,
-                    IsMade = true,
-                    Named = named,
+                    IsSynthetic = true,
+                    ClientStatement = clientStatement,
                 }
             );
             return;
         }
 
-        var copy = Send(named.Statement, named);
+        var copy = SendParse(clientStatement.Statement, clientStatement);
 
         // Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
-        if (session.FollowedState is not null && HasFixedShape(named))
-            Describe(copy, named);
+        if (session.StateTracker is not null && HasFixedShape(clientStatement))
+            Describe(copy, clientStatement);
     }
 
     /// <summary>The copy that a Bind can use as it is; null if there is none.</summary>
-    internal ServerStatement? Accepted(ClientStatement named) =>
+    internal ServerStatement? FindUsableCopy(ClientStatement clientStatement) =>
         // A failed transaction can neither replace a copy nor run a wrong one.
-        server.Statements.Find(named.Statement)
+        server.Statements.Find(clientStatement.Statement)
             is { } copy
-        && (server.Replies.IsFailed || scope.Accepts(named, copy))
+        && (server.Replies.IsTransactionFailed || scope.CanUseCopy(clientStatement, copy))
             ? copy
             : null;
 
     /// <summary>The same, perhaps after giving the client a statement that fits its session better.</summary>
-    internal ServerStatement? Find(ClientStatement named)
+    internal ServerStatement? FindOrUpdate(ClientStatement clientStatement)
     {
-        if (Accepted(named) is { } copy)
+        if (FindUsableCopy(clientStatement) is { } copy)
             return copy;
-        scope.Update(named, named.Statement.Body);
-        return Accepted(named);
+        scope.Update(clientStatement, clientStatement.Statement.Body);
+        return FindUsableCopy(clientStatement);
     }
 
     /// <summary>Makes sure that the server has the client's statement.</summary>
-    internal ServerStatement Ensure(ClientStatement named)
+    internal ServerStatement EnsurePrepared(ClientStatement clientStatement)
     {
-        if (Find(named) is { } copy)
+        if (FindOrUpdate(clientStatement) is { } copy)
         {
-            server.Statements.Use(copy.Statement);
+            server.Statements.TryTouch(copy.Statement);
             return copy;
         }
 
-        var earlier = Rewind(named);
-        copy = Send(named.Statement, null);
-        earlier?.End();
+        var settingsOverride = ApplyParseSettings(clientStatement);
+        copy = SendParse(clientStatement.Statement, null);
+        settingsOverride?.End();
         return copy;
     }
 
     /// <summary>Makes sure that the server has one of dcp's own statements.</summary>
-    internal void Ensure(Statement statement)
+    internal void EnsurePrepared(Statement statement)
     {
-        if (!server.Statements.Use(statement))
-            Send(statement, null);
+        if (!server.Statements.TryTouch(statement))
+            SendParse(statement, null);
     }
 
     /// <summary>
     /// Gives the session the settings with which the client prepared the statement, until the result is ended; null if
     /// it has them.
     /// </summary>
-    internal EarlierSettings? Rewind(ClientStatement named)
+    internal ParseSettingsOverride? ApplyParseSettings(ClientStatement clientStatement)
     {
-        if (named.ParsedWith?.After(scope.Present) is not { } settings)
+        if (clientStatement.ParseSettings?.AfterRunWith(scope.Current) is not { } settings)
             return null;
-        var changed = settings.Differences(scope.Present) & ParseSettings.MaskOf(named.Dependencies);
+        var changed = settings.GetDifferenceMask(scope.Current) & ParseSettings.GetMask(clientStatement.Dependencies);
 
         // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
-        return changed == 0 || !HasFixedShape(named) || !server.Dialect.CanInterleavePortals
+        return changed == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals
             ? null
-            : EarlierSettings.Begin(server, [.. settings.Items(changed)]);
+            : ParseSettingsOverride.Begin(server, [.. settings.GetItems(changed)]);
     }
 
     /// <summary>
     /// True if the server has to describe a copy before the client can use it. One with other parameters or columns
     /// is parsed again first, because it may stem from another client's search_path or uncommitted change.
     /// </summary>
-    internal bool NeedsDescription(ClientStatement named)
+    internal bool NeedsDescription(ClientStatement clientStatement)
     {
-        if (named.Shape == ResultShape.Unknown || server.Replies.IsFailed)
+        if (clientStatement.Shape == ResultShape.Unknown || server.Replies.IsTransactionFailed)
             return false;
-        if (Find(named) is not { Shape: not ResultShape.Unknown } copy)
+        if (FindOrUpdate(clientStatement) is not { Shape: not ResultShape.Unknown } copy)
             return true;
-        if (ResultShape.Matches(named.Shape, copy.Shape))
+        if (ResultShape.Matches(clientStatement.Shape, copy.Shape))
             return false;
 
         // The types of parameters were fixed at the client's Parse, even if the columns' types have changed since.
-        if (!named.ParameterTypes.AsSpan().SequenceEqual(copy.ParameterTypes) && named.TypedBody() is { } typed)
+        if (
+            !clientStatement.ParameterTypes.AsSpan().SequenceEqual(copy.ParameterTypes)
+            && clientStatement.BuildTypedBody() is { } typedBody
+        )
         {
-            scope.Update(named, typed);
-            return NeedsDescription(named);
+            scope.Update(clientStatement, typedBody);
+            return NeedsDescription(clientStatement);
         }
 
-        if (named.RecheckedIn == session.Lease.Answers)
+        if (clientStatement.RecheckedInRequest == session.Lease.RequestNumber)
             return false;
-        (named.RecheckedIn, named.PreparedAt) = (session.Lease.Answers, LogicalClock.Next());
+        (clientStatement.RecheckedInRequest, clientStatement.PreparedAt) = (
+            session.Lease.RequestNumber,
+            LogicalClock.Next()
+        );
         return true;
     }
 
     /// <summary>After <see cref="NeedsDescription"/>: the columns differ from those that the client prepared.</summary>
-    internal bool IsChanged(ClientStatement named)
+    internal bool HasShapeChanged(ClientStatement clientStatement)
     {
-        if (server.Replies.IsFailed || Accepted(named) is not { } copy || ResultShape.Matches(named.Shape, copy.Shape))
+        if (
+            server.Replies.IsTransactionFailed
+            || FindUsableCopy(clientStatement) is not { } copy
+            || ResultShape.Matches(clientStatement.Shape, copy.Shape)
+        )
             return false;
-        named.Statement.IsRetired = true;
+        clientStatement.Statement.IsRetired = true;
         return true;
     }
 
-    /// <param name="named">The client's statement that has this description; null if it is only compared.</param>
-    internal void Describe(ServerStatement copy, ClientStatement? named = null)
+    /// <param name="clientStatement">The client's statement that has this description; null if it is only
+    /// compared.</param>
+    internal void Describe(ServerStatement copy, ClientStatement? clientStatement = null)
     {
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, copy.Statement.ServerName);
-        server.Replies.Sent(
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Describe,
-                IsHidden = true,
-                Copy = copy,
-                Named = named,
+                IsInternal = true,
+                ServerStatement = copy,
+                ClientStatement = clientStatement,
             }
         );
     }
 
     /// <summary>PostgreSQL refuses to change the statement's columns. Those of FETCH or EXECUTE may change.</summary>
-    internal bool HasFixedShape(ClientStatement named) => session.Gears.FactsOf(named).Has(TextTraits.Data);
+    internal bool HasFixedShape(ClientStatement clientStatement) =>
+        session.Planner.GetAnalysis(clientStatement).HasAny(SqlTraits.Dml);
 
     /// <summary>Sends a Parse that replaces the server's copy.</summary>
-    /// <param name="named">The client's statement if the Parse is its own; null if it must not see the reply.</param>
-    private ServerStatement Send(Statement statement, ClientStatement? named)
+    /// <param name="clientStatement">The client's statement if the Parse is its own; null if it must not see the
+    /// reply.</param>
+    private ServerStatement SendParse(Statement statement, ClientStatement? clientStatement)
     {
         if (server.Statements.Find(statement) is { } old)
         {
             server.Statements.Remove(statement);
             FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, statement.ServerName);
-            server.Replies.Sent(
+            server.Replies.OnSent(
                 new PendingRequest
                 {
                     Request = Request.Close,
-                    IsHidden = true,
+                    IsInternal = true,
                     Statement = statement,
-                    Copy = old,
+                    ServerStatement = old,
                 }
             );
         }
 
         server.CloseOldestStatements(session.Host.Settings.MaxPreparedStatements);
         session.Counters.ServerParses++;
-        StatementHead.WriteParse(server.Connection!, statement.ServerName, statement.Body);
-        server.Replies.Sent(
+        StatementHeader.WriteParse(server.Connection!, statement.ServerName, statement.Body);
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Parse,
-                IsHidden = named is null,
+                IsInternal = clientStatement is null,
                 Statement = statement,
-                Named = named,
+                ClientStatement = clientStatement,
             }
         );
         return server.Statements.Add(statement, LogicalClock.Next());

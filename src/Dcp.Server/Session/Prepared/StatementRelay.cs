@@ -1,101 +1,113 @@
 using System.Text;
 using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
 /// <summary>
 /// Prepared statements of a client whose server changes. dcp replaces the client's name for a statement with the name
-/// that all servers use, and has a server prepare the statement first if needed. The client does not see the answers to
-/// that, and dcp itself answers requests that need no work on the server. <see cref="ReplyQueue"/> keeps all replies in
-/// order. A name that the client never prepared is sent unchanged, so that the error is PostgreSQL's own. One for each
-/// client.
+/// that all servers use, and has a server prepare the statement first if needed. The client does not see the responses
+/// to that, and dcp itself answers requests that need no work on the server. <see cref="ReplyQueue"/> keeps all replies
+/// in order. A name that the client never prepared is sent unchanged, so that the error is PostgreSQL's own. One for
+/// each client.
 /// </summary>
 internal sealed class StatementRelay(ClientSession session)
 {
-    private KeptFacts _unnamed;
+    private CachedAnalysis _unnamedAnalysis;
 
     /// <summary>The client's statement that the unnamed one deallocates; null if that does anything else.</summary>
-    private ClientStatement? _deallocates;
-    private ClientStatements? _mine;
+    private ClientStatement? _deallocateTarget;
+    private ClientStatements? _clientStatements;
     private StatementScope? _scope;
 
     /// <summary>Created for the first statement, as many clients prepare none.</summary>
-    internal ClientStatements Mine => _mine ??= Begin(new ClientStatements(session.Id));
+    internal ClientStatements ClientStatements => _clientStatements ??= Activate(new ClientStatements(session.Id));
 
     /// <summary>The settings by which the client's session reads the texts that it prepares.</summary>
-    internal StatementScope Scope => _scope ??= Begin(new StatementScope(session));
+    internal StatementScope Scope => _scope ??= Activate(new StatementScope(session));
 
-    private T Begin<T>(T part)
+    private T Activate<T>(T part)
     {
-        session.UsedStatements = this;
+        session.ActiveStatements = this;
         return part;
     }
 
-    internal bool IsOnlyAtServer => _mine is { IsOnlyAtServer: true };
+    internal bool IsUnnamedOnlyOnServer => _clientStatements is { IsUnnamedOnlyOnServer: true };
 
-    /// <summary>Notes a simple query, which ends the unnamed statement.</summary>
-    internal void Ran(in TextFacts facts)
+    /// <summary>Records a simple query, which ends the unnamed statement.</summary>
+    internal void OnQuery(in SqlAnalysis analysis)
     {
-        _mine?.ForgetUnnamed();
-        See(facts, default);
+        _clientStatements?.ClearUnnamed();
+        RecordEffects(analysis, default);
     }
 
-    private void See(in TextFacts facts, ReadOnlySpan<byte> bind)
+    private void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
     {
-        if (facts.Details is null && facts.All == StateEffects.None)
+        if (analysis.Details is null && analysis.AllEffects == StateEffects.None)
             return;
-        (facts.Has(TextTraits.Ordinary) && !facts.Has(TextTraits.Data) ? _scope : Scope)?.See(facts, bind);
+        (analysis.HasAny(SqlTraits.Ordinary) && !analysis.HasAny(SqlTraits.Dml) ? _scope : Scope)?.OnStatement(
+            analysis,
+            bind
+        );
 
         // No command tag confirms a DEALLOCATE ALL in a function, or one that ends a query whose commit fails.
-        var mayDeallocate = (facts.All & StateEffects.Deallocates) != 0 || facts.Has(TextTraits.TakesAll);
-        if (mayDeallocate && facts.Details?.Deallocates is null)
-            session.Lease.Server?.Statements.Doubt();
+        var mayDeallocate =
+            (analysis.AllEffects & StateEffects.Deallocates) != 0 || analysis.HasAny(SqlTraits.DeallocatesStatements);
+        if (mayDeallocate && analysis.Details?.DeallocatedName is null)
+            session.Lease.Server?.Statements.Invalidate();
 
         // A new function or table may hide the one that a prepared statement uses.
-        if (facts.Details is { Changes.Length: > 0 } && !facts.Has(TextTraits.Data | TextTraits.Routine))
-            session.Host.Statements.SchemaChanged();
+        if (
+            analysis.Details is { SchemaChanges.Length: > 0 }
+            && !analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine)
+        )
+            session.Host.Statements.OnSchemaChanged();
     }
 
-    internal StatementPreparer On(ServerConnection server) => new(session, Scope, server);
+    internal StatementPreparer GetPreparer(ServerConnection server) => new(session, Scope, server);
 
-    internal void TransactionOver() => _scope?.TransactionOver();
+    internal void OnTransactionEnded() => _scope?.OnTransactionEnded();
 
     /// <summary>
     /// The client's statements that the server has under the client's own names at present; null before the first.
     /// </summary>
-    internal StatementLoans? Loans { get; private set; }
+    internal StatementAliases? Aliases { get; private set; }
 
-    /// <summary>The facts of the statement of this name; the default if the client has none.</summary>
-    internal TextFacts FactsOf(ReadOnlySpan<byte> name) =>
-        !name.IsEmpty ? (Mine.Find(name) is { } named ? session.Gears.FactsOf(named) : default)
-        : Mine.KeepsUnnamed && _deallocates is null
-            ? _unnamed.Of(Mine.Unnamed, session.Gears.Rules, session.Gears.Names)
-        : _unnamed.Last;
+    /// <summary>The analysis of the statement of this name; the default if the client has none.</summary>
+    internal SqlAnalysis GetAnalysis(ReadOnlySpan<byte> name) =>
+        !name.IsEmpty
+            ? (
+                ClientStatements.Find(name) is { } clientStatement
+                    ? session.Planner.GetAnalysis(clientStatement)
+                    : default
+            )
+        : ClientStatements.HasUnnamedBody && _deallocateTarget is null
+            ? _unnamedAnalysis.Get(ClientStatements.Unnamed, session.Planner.Rules, session.Planner.SchemaEffects)
+        : _unnamedAnalysis.Last;
 
     /// <summary>The client has reached its limit for prepared statements.</summary>
-    internal bool IsFull => Mine.Size >= StatementLimits.MostMemory;
+    internal bool IsFull => ClientStatements.Size >= StatementLimits.MaxTotalBytes;
 
     /// <summary>The last bound portal runs a statement that may deallocate all statements.</summary>
-    internal bool BoundTakesAll { get; private set; }
+    internal bool BoundDeallocatesAll { get; private set; }
 
     /// <summary>The statement that the last bound portal deallocates.</summary>
-    internal ClientStatement? BoundDeallocates { get; private set; }
+    internal ClientStatement? BoundDeallocateTarget { get; private set; }
 
-    /// <summary>Notes an ALTER or DROP. It only matters to clients that accept a server's old copies.</summary>
-    internal void SchemaChanged()
+    /// <summary>Records an ALTER or DROP. It only matters to clients that accept a server's old copies.</summary>
+    internal void OnSchemaChanged()
     {
-        if (session.FollowedState is null)
-            session.Host.Statements.SchemaChanged();
+        if (session.StateTracker is null)
+            session.Host.Statements.OnSchemaChanged();
     }
 
     /// <summary>
     /// The replacement for a message depends on an earlier one that the server has not answered. Only a Parse needs
     /// <paramref name="afterName"/>.
     /// </summary>
-    internal bool DependsOnAnswers(
+    internal bool MustAwaitResponses(
         ServerConnection server,
         FrontendCode type,
         ReadOnlySpan<byte> name,
@@ -103,27 +115,27 @@ internal sealed class StatementRelay(ClientSession session)
     )
     {
         var replies = server.Replies;
-        if (replies.MayTakeAll)
+        if (replies.HasPendingDeallocation)
         {
-            // The server may hold back its answer until it is asked to flush.
+            // The server may hold back its response until it is asked to flush.
             FrontendMessages.WriteFlush(server.Connection!);
             return true;
         }
 
-        // Names cannot be lent in a failed transaction, so the transaction's state has to be known.
+        // Names cannot be aliased in a failed transaction, so the transaction's state has to be known.
         if (
-            Loans is not null
+            Aliases is not null
             && type is FrontendCode.Bind or FrontendCode.Describe
-            && replies.HasEarlier
-            && MentionsOf(name).Length > 0
+            && replies.HasEarlierBatch
+            && GetReferences(name).Length > 0
         )
             return true;
-        if (IsUnsettled(server, type, name, afterName))
+        if (DependsOnPendingRequest(server, type, name, afterName))
             return true;
-        return IsCompared(server, type, name) && AwaitsShape(server, name);
+        return NeedsShapeCheck(server, type, name) && AwaitsShape(server, name);
     }
 
-    private bool IsUnsettled(
+    private bool DependsOnPendingRequest(
         ServerConnection server,
         FrontendCode type,
         ReadOnlySpan<byte> name,
@@ -132,29 +144,33 @@ internal sealed class StatementRelay(ClientSession session)
     {
         var replies = server.Replies;
         if (name.IsEmpty)
-            return type != FrontendCode.Parse && replies.IsUnnamedUnsettled;
-        if (!replies.HasEarlier)
+            return type != FrontendCode.Parse && replies.HasPendingUnnamedChange;
+        if (!replies.HasEarlierBatch)
             return false;
-        var named = type is FrontendCode.Bind or FrontendCode.Describe ? Mine.Find(name) : null;
-        var isPresent = named is not null && On(server).Find(named) is not null;
+        var clientStatement = type is FrontendCode.Bind or FrontendCode.Describe ? ClientStatements.Find(name) : null;
+        var isOnServer = clientStatement is not null && GetPreparer(server).FindOrUpdate(clientStatement) is not null;
 
         // If the transaction has failed, the server could not replace its copy.
-        if (named is not null && !isPresent && server.Statements.Has(named.Statement))
+        if (clientStatement is not null && !isOnServer && server.Statements.Has(clientStatement.Statement))
             return true;
-        if (!replies.IsUnsettled(default, null, any: true))
+        if (!replies.HasPendingChange(default, null, anyStatement: true))
             return false;
-        var statement = type == FrontendCode.Parse ? Scope.Intern(afterName) : named?.Statement;
-        var evicts =
+        var statement = type == FrontendCode.Parse ? Scope.Intern(afterName) : clientStatement?.Statement;
+        var wouldEvict =
             statement is not null
-            && !isPresent
+            && !isOnServer
             && server.Statements.Count >= session.Host.Settings.MaxPreparedStatements;
-        return replies.IsUnsettled(name, statement, evicts);
+        return replies.HasPendingChange(name, statement, wouldEvict);
     }
 
     /// <summary>The message fails if the statement's columns are no longer those that the client prepared.</summary>
-    private bool IsCompared(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name) =>
+    private bool NeedsShapeCheck(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name) =>
         type == FrontendCode.Bind
-        || (type == FrontendCode.Describe && Mine.Find(name) is { } named && On(server).HasFixedShape(named));
+        || (
+            type == FrontendCode.Describe
+            && ClientStatements.Find(name) is { } clientStatement
+            && GetPreparer(server).HasFixedShape(clientStatement)
+        );
 
     /// <summary>
     /// True if the server has to describe the statement before it runs it for the first time. The client already knows
@@ -162,19 +178,21 @@ internal sealed class StatementRelay(ClientSession session)
     /// </summary>
     private bool AwaitsShape(ServerConnection server, ReadOnlySpan<byte> name)
     {
-        var named = name.IsEmpty ? null : Mine.Find(name);
+        var clientStatement = name.IsEmpty ? null : ClientStatements.Find(name);
         var isNeeded = name.IsEmpty
-            ? Mine.UnnamedShape != ResultShape.Unknown && UnnamedShapeAt(server) == ResultShape.Unknown
-            : named is not null && Loans?.IsShown(name) != true && On(server).NeedsDescription(named);
-        if (!isNeeded || !Mine.HasAll(MentionsOf(name)))
+            ? ClientStatements.UnnamedShape != ResultShape.Unknown && GetUnnamedShape(server) == ResultShape.Unknown
+            : clientStatement is not null
+                && Aliases?.IsInView(name) != true
+                && GetPreparer(server).NeedsDescription(clientStatement);
+        if (!isNeeded || !ClientStatements.HasAll(GetReferences(name)))
             return false;
-        if (!server.Replies.IsAskedToDescribe)
+        if (!server.Replies.HasInternalDescribe)
         {
-            Lend(server, MentionsOf(name));
-            if (named is null)
+            PrepareAliases(server, GetReferences(name));
+            if (clientStatement is null)
                 DescribeUnnamed(server);
             else
-                On(server).Describe(On(server).Ensure(named));
+                GetPreparer(server).Describe(GetPreparer(server).EnsurePrepared(clientStatement));
         }
 
         FrontendMessages.WriteFlush(server.Connection!);
@@ -185,12 +203,12 @@ internal sealed class StatementRelay(ClientSession session)
     {
         EnsureUnnamed(server);
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, []);
-        server.Replies.Sent(
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Describe,
-                IsHidden = true,
-                IsOfUnnamed = true,
+                IsInternal = true,
+                DescribesUnnamed = true,
             }
         );
     }
@@ -199,81 +217,90 @@ internal sealed class StatementRelay(ClientSession session)
     /// The server's columns for the statement differ from those that the client prepared. That is an error, as it would
     /// be on a single server.
     /// </summary>
-    internal bool IsChanged(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name)
+    internal bool HasShapeChanged(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name)
     {
-        if (!IsCompared(server, type, name))
+        if (!NeedsShapeCheck(server, type, name))
             return false;
         if (name.IsEmpty)
-            return !ResultShape.Matches(Mine.UnnamedShape, UnnamedShapeAt(server)) && Mine.HasAll(MentionsOf(name));
-        return Mine.Find(name) is { } named && Mine.HasAll(named.Statement.Mentions) && On(server).IsChanged(named);
+            return !ResultShape.Matches(ClientStatements.UnnamedShape, GetUnnamedShape(server))
+                && ClientStatements.HasAll(GetReferences(name));
+        return ClientStatements.Find(name) is { } clientStatement
+            && ClientStatements.HasAll(clientStatement.Statement.StatementReferences)
+            && GetPreparer(server).HasShapeChanged(clientStatement);
     }
 
-    private long UnnamedShapeAt(ServerConnection server) =>
-        server.Statements.HasUnnamedOf(Mine) ? server.Statements.UnnamedShape : ResultShape.Unknown;
+    private long GetUnnamedShape(ServerConnection server) =>
+        server.Statements.HasUnnamedFor(ClientStatements) ? server.Statements.UnnamedShape : ResultShape.Unknown;
 
     /// <summary>A Bind of this statement needs nothing but the server's name for it.</summary>
-    internal bool IsReady(ServerConnection server, ClientStatement named) =>
-        Loans is null && On(server).Accepted(named) is { } copy && ResultShape.Matches(named.Shape, copy.Shape);
+    internal bool CanBindDirectly(ServerConnection server, ClientStatement clientStatement) =>
+        Aliases is null
+        && GetPreparer(server).FindUsableCopy(clientStatement) is { } copy
+        && ResultShape.Matches(clientStatement.Shape, copy.Shape);
 
     /// <summary>The client is about to prepare a statement, and will get a copy that the server already has.</summary>
-    internal bool IsAt(ServerConnection server, ReadOnlySpan<byte> afterName) =>
-        session.FollowedState is null && server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
+    internal bool WouldReuseCopy(ServerConnection server, ReadOnlySpan<byte> afterName) =>
+        session.StateTracker is null && server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
 
     /// <summary>The error for a statement that is refused; null for all others.</summary>
-    internal ErrorFields? RefusalOf(ServerConnection server, ReadOnlySpan<byte> sql, in TextFacts facts) =>
-        Rewriting.RefusalOf(session, server, sql, facts);
+    internal ErrorFields? GetRejection(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis) =>
+        QueryRewriter.GetRejection(session, server, sql, analysis);
 
     /// <summary>
     /// Handles a complete Parse with a name; <paramref name="afterName"/> is the part of its body after the name. Not
     /// every Parse has to be sent.
     /// </summary>
-    internal void Parse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
+    internal void HandleParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
         session.Counters.ClientParses++;
-        var named = Scope.Prepare(Mine, name, afterName);
-        if (Mine.Find(name) is { } earlier)
+        var clientStatement = Scope.CreateStatement(ClientStatements, name, afterName);
+        if (ClientStatements.Find(name) is { } existing)
         {
-            earlier.IsDuplicated |= earlier.PreparedIn != named.PreparedIn;
-            ParseAgain(server, named, afterName);
+            existing.IsDuplicated |= existing.PreparedInRequest != clientStatement.PreparedInRequest;
+            HandleDuplicateParse(server, clientStatement, afterName);
             return;
         }
 
-        Mine.Add(named);
+        ClientStatements.Add(clientStatement);
         if (IsPreparedBySql(name))
         {
             // This Parse uses the client's own name, so that the server itself says whether the name is in use.
-            Send(server, name, afterName);
-            server.Replies.Sent(new PendingRequest { Request = Request.Parse, Named = named });
-            StatementLoans.Close(server, name);
-            On(server).Ensure(named);
+            SendParse(server, name, afterName);
+            server.Replies.OnSent(new PendingRequest { Request = Request.Parse, ClientStatement = clientStatement });
+            StatementAliases.SendClose(server, name);
+            GetPreparer(server).EnsurePrepared(clientStatement);
             return;
         }
 
-        Lend(server, named.Statement.Mentions);
-        if (Loans is { View: StatementViewState.InUse })
+        PrepareAliases(server, clientStatement.Statement.StatementReferences);
+        if (Aliases is { ViewState: StatementViewState.InUse })
         {
-            Loans.Show(server, named.Name);
-            Send(server, name, afterName);
-            server.Replies.Sent(new PendingRequest { Request = Request.Parse, Named = named });
+            Aliases.Register(server, clientStatement.Name);
+            SendParse(server, name, afterName);
+            server.Replies.OnSent(new PendingRequest { Request = Request.Parse, ClientStatement = clientStatement });
             return;
         }
 
-        On(server).Parse(named);
+        GetPreparer(server).Parse(clientStatement);
     }
 
     /// <summary>Handles a Parse for a name in use, so that the error is the server's own.</summary>
-    private void ParseAgain(ServerConnection server, ClientStatement named, ReadOnlySpan<byte> afterName)
+    private void HandleDuplicateParse(
+        ServerConnection server,
+        ClientStatement clientStatement,
+        ReadOnlySpan<byte> afterName
+    )
     {
-        session.Host.Log.StatementExists(session.LogName, named.Name);
-        On(server).Ensure(Statement.Duplicate);
-        Send(server, Statement.Duplicate.ServerName, afterName);
-        server.Replies.Sent(
+        session.Host.Log.StatementExists(session.LogName, clientStatement.Name);
+        GetPreparer(server).EnsurePrepared(Statement.Duplicate);
+        SendParse(server, Statement.Duplicate.ServerName, afterName);
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Parse,
                 IsDuplicate = true,
                 Statement = Statement.Duplicate,
-                Named = named,
+                ClientStatement = clientStatement,
             }
         );
     }
@@ -282,20 +309,20 @@ internal sealed class StatementRelay(ClientSession session)
     /// Handles a DEALLOCATE of a statement that the server knows by another name: the server gets a query with a name
     /// that it knows. False if the client has no such name.
     /// </summary>
-    internal bool Deallocate(ServerConnection server, ReadOnlySpan<byte> name)
+    internal bool TryDeallocate(ServerConnection server, ReadOnlySpan<byte> name)
     {
-        if (Mine.Find(name) is not { } named)
+        if (ClientStatements.Find(name) is not { } clientStatement)
             return false;
-        On(server).Ensure(Statement.Duplicate);
-        FrontendMessages.WriteQuery(server.Connection!, Deallocation.OfDuplicate);
-        Mine.ForgetUnnamed();
-        server.Replies.Sent(
+        GetPreparer(server).EnsurePrepared(Statement.Duplicate);
+        FrontendMessages.WriteQuery(server.Connection!, Deallocation.PlaceholderSql);
+        ClientStatements.ClearUnnamed();
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Query,
-                TakesAll = true,
+                MayDeallocate = true,
                 IsDeallocation = true,
-                Named = named,
+                ClientStatement = clientStatement,
                 Statement = Statement.Duplicate,
             }
         );
@@ -303,59 +330,64 @@ internal sealed class StatementRelay(ClientSession session)
     }
 
     /// <summary>
-    /// Notes a Parse without a name, of which only the beginning may have arrived. True if another message was sent
+    /// Records a Parse without a name, of which only the beginning may have arrived. True if another message was sent
     /// instead; false if it can be sent as it is.
     /// </summary>
-    internal bool ParseUnnamed(ServerConnection server, ReadOnlySpan<byte> afterName, bool whole, in TextFacts facts)
+    internal bool HandleUnnamedParse(
+        ServerConnection server,
+        ReadOnlySpan<byte> afterName,
+        bool isComplete,
+        in SqlAnalysis analysis
+    )
     {
-        if (!facts.IsPlain)
-            DatabaseCommand.See(server, afterName);
+        if (!analysis.IsPlain)
+            ExclusiveDatabaseCommand.Inspect(server, afterName);
 
-        KeepUnnamed(facts);
-        Lend(server, facts.Mentions);
-        var replaced = _deallocates is not null;
-        if (replaced)
+        CacheUnnamedAnalysis(analysis);
+        PrepareAliases(server, analysis.StatementReferences);
+        var isReplaced = _deallocateTarget is not null;
+        if (isReplaced)
         {
-            byte[] other = [.. Deallocation.OfDuplicate, 0, 0, 0];
+            byte[] other = [.. Deallocation.PlaceholderSql, 0, 0, 0];
             afterName = other;
-            StatementHead.WriteParse(server.Connection!, [], afterName);
+            StatementHeader.WriteParse(server.Connection!, [], afterName);
         }
 
-        if (whole)
-            Mine.SetUnnamed(afterName);
+        if (isComplete)
+            ClientStatements.SetUnnamed(afterName);
         else
-            Mine.SetUnnamedUnkept();
-        server.Statements.SetUnnamed(Mine);
-        server.Replies.Sent(
+            ClientStatements.SetUnnamedWithoutBody();
+        server.Statements.SetUnnamed(ClientStatements);
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Parse,
-                UnnamedOf = Mine,
-                UnnamedVersion = Mine.UnnamedVersion,
+                UnnamedOwner = ClientStatements,
+                UnnamedVersion = ClientStatements.UnnamedVersion,
             }
         );
-        return replaced;
+        return isReplaced;
     }
 
-    /// <summary>Notes the facts of a new unnamed statement.</summary>
-    internal void KeepUnnamed(in TextFacts facts)
+    /// <summary>Records the analysis of a new unnamed statement.</summary>
+    internal void CacheUnnamedAnalysis(in SqlAnalysis analysis)
     {
-        var rules = session.Gears.Rules;
-        _unnamed = new KeptFacts(rules);
-        _unnamed.Keep(facts, rules, session.Gears.Names);
-        _deallocates = facts.Details?.Deallocates is { } name ? Mine.Find(name) : null;
+        var rules = session.Planner.Rules;
+        _unnamedAnalysis = new CachedAnalysis(rules);
+        _unnamedAnalysis.Set(analysis, rules, session.Planner.SchemaEffects);
+        _deallocateTarget = analysis.Details?.DeallocatedName is { } name ? ClientStatements.Find(name) : null;
     }
 
     /// <summary>Handles a Parse that was collected because it is longer than the client's input buffer.</summary>
-    internal void ParseLong(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
+    internal void HandleLongParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
-        var facts = session.Gears.Read(afterName);
-        if (RefusalOf(server, afterName, facts) is { } refusal)
-            RefusedRequest.SendParse(server, refusal);
+        var analysis = session.Planner.Analyze(afterName);
+        if (GetRejection(server, afterName, analysis) is { } rejection)
+            RejectedRequest.SendParse(server, rejection);
         else if (!name.IsEmpty)
-            Parse(server, name, afterName);
-        else if (!ParseUnnamed(server, afterName, whole: true, facts))
-            StatementHead.WriteParse(server.Connection!, [], afterName);
+            HandleParse(server, name, afterName);
+        else if (!HandleUnnamedParse(server, afterName, isComplete: true, analysis))
+            StatementHeader.WriteParse(server.Connection!, [], afterName);
     }
 
     /// <summary>
@@ -363,218 +395,236 @@ internal sealed class StatementRelay(ClientSession session)
     /// empty if the message can be sent as it is.
     /// </summary>
     /// <param name="bind">The body of a Bind.</param>
-    internal ReadOnlySpan<byte> Use(
+    internal ReadOnlySpan<byte> HandleBindOrDescribe(
         ServerConnection server,
         Request request,
         ReadOnlySpan<byte> name,
         ReadOnlySpan<byte> bind = default
     )
     {
-        var facts = request == Request.Bind ? FactsOf(name) : default;
-        if ((facts.All & StateEffects.Lists) != 0)
-            StatementView.ShowWithin(session, server);
+        var analysis = request == Request.Bind ? GetAnalysis(name) : default;
+        if ((analysis.AllEffects & StateEffects.ReadsPreparedList) != 0)
+            PreparedStatementsView.PrepareMidBatch(session, server);
         if (name.IsEmpty)
         {
-            UseUnnamed(server, request, facts, bind);
+            HandleUnnamedUse(server, request, analysis, bind);
             return default;
         }
 
         if (request == Request.Bind)
         {
             session.Counters.Binds++;
-            BoundDeallocates = null;
+            BoundDeallocateTarget = null;
         }
 
-        if (Mine.Find(name) is not { } named)
+        if (ClientStatements.Find(name) is not { } clientStatement)
         {
-            Loans?.Withdraw(server, name);
+            Aliases?.CloseIfAliased(server, name);
             if (request == Request.Bind)
             {
-                BoundTakesAll = false;
+                BoundDeallocatesAll = false;
                 // The name may have been prepared by SQL.
-                session.FollowedState?.Ran(StateEffects.Executes);
+                session.StateTracker?.Record(StateEffects.Executes);
             }
 
-            server.Replies.Sent(request);
+            server.Replies.OnSent(request);
             return name.StartsWith(Statement.Prefix) ? "PGBOUNCER_"u8 : default;
         }
 
         if (request == Request.Bind)
         {
-            BoundTakesAll = facts.Has(TextTraits.TakesAll);
-            Run(server, named.Statement.Mentions);
+            BoundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
+            RecordAliasExecution(server, clientStatement.Statement.StatementReferences);
         }
 
         // The statement's own effects come after its Parse.
-        var copy = Loans?.IsShown(named.Name) == true ? null : On(server).Ensure(named);
+        var copy =
+            Aliases?.IsInView(clientStatement.Name) == true
+                ? null
+                : GetPreparer(server).EnsurePrepared(clientStatement);
         if (request == Request.Bind)
         {
-            session.FollowedState?.Ran(facts, bind, isBound: true);
-            See(facts, bind);
+            session.StateTracker?.Record(analysis, bind, isBound: true);
+            RecordEffects(analysis, bind);
         }
 
-        server.Replies.Sent(
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = request,
-                Statement = named.Statement,
-                Copy = copy,
-                Named = named,
+                Statement = clientStatement.Statement,
+                ServerStatement = copy,
+                ClientStatement = clientStatement,
             }
         );
-        return copy is null ? named.Name : named.Statement.ServerName;
+        return copy is null ? clientStatement.Name : clientStatement.Statement.ServerName;
     }
 
-    private void UseUnnamed(ServerConnection server, Request request, in TextFacts facts, ReadOnlySpan<byte> bind)
+    private void HandleUnnamedUse(
+        ServerConnection server,
+        Request request,
+        in SqlAnalysis analysis,
+        ReadOnlySpan<byte> bind
+    )
     {
         if (request == Request.Bind)
         {
-            BoundTakesAll = facts.Has(TextTraits.TakesAll);
-            BoundDeallocates = _deallocates;
-            if (BoundDeallocates is not null)
-                On(server).Ensure(Statement.Duplicate);
+            BoundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
+            BoundDeallocateTarget = _deallocateTarget;
+            if (BoundDeallocateTarget is not null)
+                GetPreparer(server).EnsurePrepared(Statement.Duplicate);
 
             if (server.Replies.IsBatchOpen)
-                Mine.UsedAtOnce();
+                ClientStatements.MarkUnnamedUsedInBatch();
 
-            session.FollowedState?.Ran(facts, bind, isBound: true);
-            Run(server, facts.Mentions);
-            See(facts, bind);
+            session.StateTracker?.Record(analysis, bind, isBound: true);
+            RecordAliasExecution(server, analysis.StatementReferences);
+            RecordEffects(analysis, bind);
         }
 
         EnsureUnnamed(server);
         if (request == Request.Describe)
-            server.Replies.Sent(new PendingRequest { Request = request, IsOfUnnamed = true });
+            server.Replies.OnSent(new PendingRequest { Request = request, DescribesUnnamed = true });
         else
-            server.Replies.Sent(request);
+            server.Replies.OnSent(request);
     }
 
     /// <summary>
-    /// Notes the Close of a statement. True if the message has to be sent; false if the server need not know.
+    /// Records the Close of a statement. True if the message has to be sent; false if the server need not know.
     /// </summary>
-    internal bool Close(ServerConnection server, ReadOnlySpan<byte> name)
+    internal bool HandleClose(ServerConnection server, ReadOnlySpan<byte> name)
     {
         if (name.IsEmpty)
         {
-            Mine.ForgetUnnamed();
-            server.Statements.ForgetUnnamed();
-            server.Replies.Sent(new PendingRequest { Request = Request.Close, UnnamedOf = Mine });
+            ClientStatements.ClearUnnamed();
+            server.Statements.ClearUnnamed();
+            server.Replies.OnSent(new PendingRequest { Request = Request.Close, UnnamedOwner = ClientStatements });
             return true;
         }
 
-        var named = Mine.Find(name);
-        if (named is null && !name.StartsWith(Statement.Prefix))
+        var clientStatement = ClientStatements.Find(name);
+        if (clientStatement is null && !name.StartsWith(Statement.Prefix))
         {
-            session.FollowedState?.Ran(StateEffects.Deallocates);
-            server.Replies.Sent(Request.Close);
+            session.StateTracker?.Record(StateEffects.Deallocates);
+            server.Replies.OnSent(Request.Close);
             return true;
         }
 
-        if (named is not null)
-            Mine.Remove(named);
-        if (Loans?.IsShown(name) == true)
-            Loans.Withdraw(server, name);
-        server.Replies.Sent(
+        if (clientStatement is not null)
+            ClientStatements.Remove(clientStatement);
+        if (Aliases?.IsInView(name) == true)
+            Aliases.CloseIfAliased(server, name);
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Close,
-                IsMade = true,
-                Named = named,
+                IsSynthetic = true,
+                ClientStatement = clientStatement,
             }
         );
         return false;
     }
 
     /// <summary>The names in a query's text, if the server may need to know one of them.</summary>
-    internal Mention[] Mentioned(ServerConnection server, in TextFacts facts)
+    internal StatementReference[] GetRelevantReferences(ServerConnection server, in SqlAnalysis analysis)
     {
-        if ((Mine.Count == 0 && Loans is not { IsOpen: true } && !server.Replies.IsBusy) || server.Replies.IsBatchOpen)
+        if (
+            (ClientStatements.Count == 0 && Aliases is not { HasAny: true } && !server.Replies.IsBusy)
+            || server.Replies.IsBatchOpen
+        )
             return [];
-        MakeLoans();
-        return facts.Mentions;
+        EnsureAliases();
+        return analysis.StatementReferences;
     }
 
-    /// <summary>Sends a query that uses the client's names, to a server that owes nothing.</summary>
-    internal void Query(ServerConnection server, Mention[] mentions, ReadOnlySpan<byte> message, in TextFacts facts)
+    /// <summary>Sends a query that uses the client's names, to a server that has no pending replies.</summary>
+    internal void SendAliasedQuery(
+        ServerConnection server,
+        StatementReference[] references,
+        ReadOnlySpan<byte> message,
+        in SqlAnalysis analysis
+    )
     {
-        LentNames rewording = new();
-        Loans!.Lend(server, mentions, rewording);
-        StatementLoans.Sync(server);
+        AliasedQuery rewriter = new();
+        Aliases!.Prepare(server, references, rewriter);
+        StatementAliases.SendSync(server);
         server.Connection!.Write(message);
-        Ran(facts);
-        var takesAll = Loans.Run(mentions) | facts.Has(TextTraits.TakesAll);
-        server.Replies.Sent(
+        OnQuery(analysis);
+        var deallocatesAll = Aliases.RecordExecution(references) | analysis.HasAny(SqlTraits.DeallocatesStatements);
+        server.Replies.OnSent(
             new PendingRequest
             {
                 Request = Request.Query,
-                TakesAll = takesAll,
-                Rewording = rewording,
+                MayDeallocate = deallocatesAll,
+                ResponseRewriter = rewriter,
             }
         );
     }
 
-    private Mention[] MentionsOf(ReadOnlySpan<byte> name) =>
-        name.IsEmpty ? _unnamed.Last.Mentions : Mine.Find(name)?.Statement.Mentions ?? [];
+    private StatementReference[] GetReferences(ReadOnlySpan<byte> name) =>
+        name.IsEmpty
+            ? _unnamedAnalysis.Last.StatementReferences
+            : ClientStatements.Find(name)?.Statement.StatementReferences ?? [];
 
-    /// <summary>Lends the names that the next message mentions.</summary>
-    private void Lend(ServerConnection server, Mention[] mentions)
+    /// <summary>Prepares aliases for the names that the next message mentions.</summary>
+    private void PrepareAliases(ServerConnection server, StatementReference[] references)
     {
-        if (mentions.Length > 0 && session.FollowedState is not null)
-            MakeLoans().Lend(server, mentions);
+        if (references.Length > 0 && session.StateTracker is not null)
+            EnsureAliases().Prepare(server, references);
     }
 
-    /// <summary>Notes that the bound statement runs the statements of these names.</summary>
-    private void Run(ServerConnection server, Mention[] mentions)
+    /// <summary>Records that the bound statement runs the statements of these names.</summary>
+    private void RecordAliasExecution(ServerConnection server, StatementReference[] references)
     {
-        if (mentions.Length == 0 || session.FollowedState is null)
+        if (references.Length == 0 || session.StateTracker is null)
             return;
-        Lend(server, mentions);
-        BoundTakesAll |= Loans!.Run(mentions);
+        PrepareAliases(server, references);
+        BoundDeallocatesAll |= Aliases!.RecordExecution(references);
     }
 
     private bool IsPreparedBySql(ReadOnlySpan<byte> name) =>
-        (session.Prepared.Count > 0 && session.Prepared[Encoding.UTF8.GetString(name)] is not null)
-        || (session.FollowedState is { Seen: var seen } && (seen & StateEffects.Prepares) != 0);
+        (session.SqlPrepared.Count > 0 && session.SqlPrepared[Encoding.UTF8.GetString(name)] is not null)
+        || (session.StateTracker is { PendingEffects: var effects } && (effects & StateEffects.Prepares) != 0);
 
-    internal StatementLoans MakeLoans() => Loans ??= new StatementLoans(session, Mine);
+    internal StatementAliases EnsureAliases() => Aliases ??= new StatementAliases(session, ClientStatements);
 
     private void EnsureUnnamed(ServerConnection server)
     {
-        if (server.Statements.HasUnnamedOf(Mine))
+        if (server.Statements.HasUnnamedFor(ClientStatements))
             return;
-        if (Mine.KeepsUnnamed)
+        if (ClientStatements.HasUnnamedBody)
         {
-            server.Statements.SetUnnamed(Mine);
-            StatementHead.WriteParse(server.Connection!, [], Mine.Unnamed);
-            server.Replies.Sent(
+            server.Statements.SetUnnamed(ClientStatements);
+            StatementHeader.WriteParse(server.Connection!, [], ClientStatements.Unnamed);
+            server.Replies.OnSent(
                 new PendingRequest
                 {
                     Request = Request.Parse,
-                    IsHidden = true,
-                    UnnamedOf = Mine,
-                    UnnamedVersion = Mine.UnnamedVersion,
+                    IsInternal = true,
+                    UnnamedOwner = ClientStatements,
+                    UnnamedVersion = ClientStatements.UnnamedVersion,
                 }
             );
         }
         else if (!server.Statements.HasNoUnnamed)
         {
             // The server has another client's unnamed statement. Once it is closed, the error is the server's own.
-            server.Statements.ForgetUnnamed();
+            server.Statements.ClearUnnamed();
             FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, []);
-            server.Replies.Sent(
+            server.Replies.OnSent(
                 new PendingRequest
                 {
                     Request = Request.Close,
-                    IsHidden = true,
-                    UnnamedOf = Mine,
+                    IsInternal = true,
+                    UnnamedOwner = ClientStatements,
                 }
             );
         }
     }
 
-    private void Send(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
+    private void SendParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
         session.Counters.ServerParses++;
-        StatementHead.WriteParse(server.Connection!, name, afterName);
+        StatementHeader.WriteParse(server.Connection!, name, afterName);
     }
 }

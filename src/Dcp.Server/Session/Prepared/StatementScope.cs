@@ -1,6 +1,6 @@
 using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
 
 namespace Dcp.Server.Session;
 
@@ -11,13 +11,13 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class StatementScope(ClientSession session)
 {
-    private ParseSettings _present = ParseSettings.Defaults;
+    private ParseSettings _current = ParseSettings.Defaults;
 
-    /// <summary>The parameters from which <see cref="_present"/> was made; null if it is out of date.</summary>
-    private ParameterValues? _madeOf;
+    /// <summary>The parameters from which <see cref="_current"/> was made; null if it is out of date.</summary>
+    private ParameterValues? _source;
 
     /// <summary>The settings that the present transaction has changed.</summary>
-    private ParameterValues _local = ParameterValues.Empty;
+    private ParameterValues _localSettings = ParameterValues.Empty;
 
     /// <summary>One of them is a value for constants, and its statement may not have run yet.</summary>
     private bool _isPending;
@@ -31,93 +31,104 @@ internal sealed class StatementScope(ClientSession session)
     private StatementTable Table => session.Host.Statements;
 
     /// <summary>The session's settings, as far as they are known.</summary>
-    internal ParseSettings Present
+    internal ParseSettings Current
     {
         get
         {
             if (_isPending && session.Lease.Server is { Replies.IsBusy: false } server)
-                Confirm(server);
-            if (!ReferenceEquals(_madeOf, session.Parameters))
-                _present = _present.Updated(this, static (scope, name) => scope.ValueOf(name));
-            _madeOf = session.Parameters;
-            return _present;
+                ApplyReportedValues(server);
+            if (!ReferenceEquals(_source, session.Parameters))
+                _current = _current.Refresh(this, static (scope, name) => scope.GetValue(name));
+            _source = session.Parameters;
+            return _current;
         }
     }
 
     /// <summary>The client may have temporary objects, which hide others of their name.</summary>
-    private bool MayHaveTemporary =>
-        session.FollowedState is { } state && ((state.Seen | state.Pins) & StateEffects.Temporary) != 0;
+    private bool MayHaveTempObjects =>
+        session.StateTracker is { } tracker
+        && ((tracker.PendingEffects | tracker.Pins) & StateEffects.TempObjects) != 0;
 
     /// <summary>Creates the client's record of a statement that it prepares now.</summary>
     /// <param name="body">The part of Parse's body after the name.</param>
-    internal ClientStatement Prepare(ClientStatements mine, ReadOnlySpan<byte> name, ReadOnlySpan<byte> body)
+    internal ClientStatement CreateStatement(
+        ClientStatements clientStatements,
+        ReadOnlySpan<byte> name,
+        ReadOnlySpan<byte> body
+    )
     {
-        var (rules, settings) = (session.Gears.Rules, Present);
-        var dependencies = ParseDependencyScan.Of(body, rules);
+        var (rules, settings) = (session.Planner.Rules, Current);
+        var dependencies = ParseDependencyScan.Find(body, rules);
         var statement = Intern(body, dependencies);
-        return new ClientStatement(mine, name.ToArray(), statement, rules)
+        return new ClientStatement(clientStatements, name.ToArray(), statement, rules)
         {
-            PreparedIn = session.Lease.Answers,
+            PreparedInRequest = session.Lease.RequestNumber,
             Dependencies = dependencies,
-            ParsedWith = settings,
-            RunsWith = settings,
+            ParseSettings = settings,
+            RunSettings = settings,
             // With transaction_state = ignore, any copy of the statement will do, as in PgBouncer.
-            PreparedAt = session.FollowedState is null ? 0 : LogicalClock.Next(),
+            PreparedAt = session.StateTracker is null ? 0 : LogicalClock.Next(),
         };
     }
 
     /// <summary>The statement that a Parse of this text would get now.</summary>
     internal Statement Intern(ReadOnlySpan<byte> body) =>
-        Intern(body, ParseDependencyScan.Of(body, session.Gears.Rules));
+        Intern(body, ParseDependencyScan.Find(body, session.Planner.Rules));
 
     /// <summary>
     /// The client can run this copy. It must have been parsed after the client prepared the statement, because the
     /// schema may have changed until then. PostgreSQL may analyze it again at any Bind, with the settings of that
     /// moment, so all clients that share it must have the same.
     /// </summary>
-    internal bool Accepts(ClientStatement named, ServerStatement copy)
+    internal bool CanUseCopy(ClientStatement clientStatement, ServerStatement copy)
     {
-        if (session.FollowedState is { } state && (state.Pins & StateEffects.Temporary) != 0)
-            NoteTemporary();
-        return copy.ParsedAt >= Math.Max(named.PreparedAt, _temporarySince)
-            && named.RunsWith is { } settings
+        if (session.StateTracker is { } tracker && (tracker.Pins & StateEffects.TempObjects) != 0)
+            RecordTempObject();
+        return copy.ParsedAt >= Math.Max(clientStatement.PreparedAt, _temporarySince)
+            && clientStatement.RunSettings is { } settings
             && (
-                named.Dependencies == ParseDependencies.None
-                || named.Statement.IsPrivate
-                || (settings.Differences(Present) & ParseSettings.MaskOf(named.Dependencies)) == 0
+                clientStatement.Dependencies == ParseDependencies.None
+                || clientStatement.Statement.IsPrivate
+                || (settings.GetDifferenceMask(Current) & ParseSettings.GetMask(clientStatement.Dependencies)) == 0
             );
     }
 
     /// <summary>Gives the client's name the statement that fits the session now.</summary>
     /// <param name="body">The statement's text and parameter types.</param>
-    internal void Update(ClientStatement named, byte[] body)
+    internal void Update(ClientStatement clientStatement, byte[] body)
     {
         // A statement from another process has only its text.
-        if (named.ParsedWith is null)
-            named.Dependencies = ParseDependencyScan.Of(body, session.Gears.Rules);
-        named.RunsWith = Present;
-        named.ParsedWith = named.ParsedWith?.After(named.RunsWith) ?? named.RunsWith;
-        var isKept = named.Statement.IsPrivate && ReferenceEquals(body, named.Statement.Body);
-        named.Statement = Shared(body, named.Dependencies, named.ParsedWith)
-            ?? (isKept ? named.Statement : Table.CreatePrivate(body));
+        if (clientStatement.ParseSettings is null)
+            clientStatement.Dependencies = ParseDependencyScan.Find(body, session.Planner.Rules);
+        clientStatement.RunSettings = Current;
+        clientStatement.ParseSettings = clientStatement.ParseSettings?.AfterRunWith(clientStatement.RunSettings)
+            ?? clientStatement.RunSettings;
+        var canReuse = clientStatement.Statement.IsPrivate && ReferenceEquals(body, clientStatement.Statement.Body);
+        clientStatement.Statement = FindShared(body, clientStatement.Dependencies, clientStatement.ParseSettings)
+            ?? (canReuse ? clientStatement.Statement : Table.CreatePrivate(body));
     }
 
-    /// <summary>Notes a text that the client runs.</summary>
+    /// <summary>Records a text that the client runs.</summary>
     /// <param name="bind">The body of the Bind with its parameters; empty if there is none.</param>
-    internal void See(in TextFacts facts, ReadOnlySpan<byte> bind)
+    internal void OnStatement(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
     {
         // Any CREATE has the indirect effect, but it rarely creates a temporary object.
         if (
-            ((facts.Has(TextTraits.Data | TextTraits.Routine) ? facts.All : facts.Effects) & StateEffects.Temporary)
-            != 0
+            (
+                (analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine) ? analysis.AllEffects : analysis.Effects)
+                & StateEffects.TempObjects
+            ) != 0
         )
-            NoteTemporary();
+            RecordTempObject();
 
-        foreach (var step in facts.Steps)
+        foreach (var step in analysis.Steps)
         {
             if (step.Kind is StepKind.Set or StepKind.Reset)
-                Set(step, bind);
-            else if (step.Kind is StepKind.End or StepKind.Rewind || (step.Kind == StepKind.Begin && _isPending))
+                RecordSet(step, bind);
+            else if (
+                step.Kind is StepKind.End or StepKind.RollbackToSavepoint
+                || (step.Kind == StepKind.Begin && _isPending)
+            )
                 ForgetLocal(step.Kind);
         }
     }
@@ -125,84 +136,84 @@ internal sealed class StatementScope(ClientSession session)
     /// <summary>
     /// Forgets the settings of a transaction that has ended. No message of the next one may have been sent yet.
     /// </summary>
-    internal void TransactionOver()
+    internal void OnTransactionEnded()
     {
-        if (_local.Count > 0)
-            (_local, _madeOf) = (ParameterValues.Empty, null);
+        if (_localSettings.Count > 0)
+            (_localSettings, _source) = (ParameterValues.Empty, null);
         _isUnknown = _isPending = false;
     }
 
     private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
-        (MayHaveTemporary ? null : Shared(body, dependencies, Present)) ?? Table.CreatePrivate(body);
+        (MayHaveTempObjects ? null : FindShared(body, dependencies, Current)) ?? Table.CreatePrivate(body);
 
     /// <summary>The statement for all clients with these settings; null if the client needs one of its own.</summary>
-    private Statement? Shared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parsedWith)
+    private Statement? FindShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parsedWith)
     {
-        var (mask, present) = (ParseSettings.MaskOf(dependencies), Present);
-        var isKnown = !_isUnknown && !_isPending && session.FollowedState is not { ScopeChange: > 0 };
+        var (mask, current) = (ParseSettings.GetMask(dependencies), Current);
+        var isKnown = !_isUnknown && !_isPending && session.StateTracker is not { ScopeVersion: > 0 };
         // An unknown search_path does no harm: PostgreSQL notices another one, and dcp notices other columns.
         if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !isKnown))
             return null;
 
-        var key = present.Key(mask | present.OfNames);
+        var key = current.GetKey(mask | current.NameLookupMask);
         var statement = Table.Intern(
             body,
-            (parsedWith.Differences(present) & mask) == 0 ? key : $"{key} after {parsedWith.Key(mask)}"
+            (parsedWith.GetDifferenceMask(current) & mask) == 0 ? key : $"{key} after {parsedWith.GetKey(mask)}"
         );
 
         // The names of other statements in a text are the client's own.
-        return statement.Mentions.Length == 0 ? statement : null;
+        return statement.StatementReferences.Length == 0 ? statement : null;
     }
 
     /// <summary>
     /// PostgreSQL analyzes all statements again after a session's first temporary object. On a server, another client
     /// may have created the first.
     /// </summary>
-    private void NoteTemporary()
+    private void RecordTempObject()
     {
         if (_temporarySince == 0)
             _temporarySince = LogicalClock.Next();
     }
 
-    private void Set(in SessionStep step, ReadOnlySpan<byte> bind)
+    private void RecordSet(in SessionStep step, ReadOnlySpan<byte> bind)
     {
         var rules = session.Parameters.Rules;
-        var name = step.Name.TextIn(bind, rules);
-        if (name is not null && !SettingNames.Rescopes(name))
+        var name = step.Name.GetText(bind, rules);
+        if (name is not null && !SettingNames.AffectsScope(name))
             return;
 
-        if (name is not null && !step.IsUncertain && step.Value.TextIn(bind, rules) is { } value)
-            (_local, _madeOf) = (_local.With(name, value), null);
-        else if (name is null || !IsOfNames(name))
+        if (name is not null && !step.IsUncertain && step.Value.GetText(bind, rules) is { } value)
+            (_localSettings, _source) = (_localSettings.With(name, value), null);
+        else if (name is null || !AffectsNameLookup(name))
             _isUnknown = true;
-        _isPending |= name is not null && !IsOfNames(name);
+        _isPending |= name is not null && !AffectsNameLookup(name);
     }
 
     /// <summary>Handles a statement after which the earlier settings may or may not hold.</summary>
     private void ForgetLocal(StepKind kind)
     {
-        foreach (var (name, _) in _local.Items)
-            _isUnknown |= !IsOfNames(name);
+        foreach (var (name, _) in _localSettings.Items)
+            _isUnknown |= !AffectsNameLookup(name);
         if (kind != StepKind.Begin)
-            (_local, _madeOf) = (ParameterValues.Empty, null);
+            (_localSettings, _source) = (ParameterValues.Empty, null);
     }
 
     /// <summary>Takes the values that the server has reported, because a SET may give only part of one.</summary>
-    private void Confirm(ServerConnection server)
+    private void ApplyReportedValues(ServerConnection server)
     {
-        foreach (var (name, _) in _local.Items)
+        foreach (var (name, _) in _localSettings.Items)
         {
             if (server.IsReported(name) && server.Parameters[name] is { } value)
-                _local = _local.With(name, value);
+                _localSettings = _localSettings.With(name, value);
         }
 
-        (_isPending, _madeOf) = (false, null);
+        (_isPending, _source) = (false, null);
     }
 
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>
-    private string? ValueOf(string name) =>
-        _local[name] ?? (IsOfNames(name) ? session.Overrides : session.Parameters)[name];
+    private string? GetValue(string name) =>
+        _localSettings[name] ?? (AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
 
-    private static bool IsOfNames(string name) =>
-        SettingNames.Is(name, SettingNames.SearchPath) || ParameterValues.IsRole(name);
+    private static bool AffectsNameLookup(string name) =>
+        SettingNames.AreEqual(name, SettingNames.SearchPath) || ParameterValues.IsRole(name);
 }

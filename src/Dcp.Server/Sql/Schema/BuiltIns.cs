@@ -11,11 +11,11 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal sealed partial class BuiltIns
 {
-    private const TextTraits Volatile = TextTraits.Primary | TextTraits.Draws;
-    private const TextTraits Advisory = TextTraits.Primary | TextTraits.Advisory;
+    private const SqlTraits VolatileTraits = SqlTraits.RequiresPrimary | SqlTraits.UsesSequence;
+    private const SqlTraits AdvisoryTraits = SqlTraits.RequiresPrimary | SqlTraits.UsesAdvisoryLock;
 
     /// <summary>Extensions whose functions have effects that only end with the connection.</summary>
-    private static readonly string[] s_lasting = ["dblink", "hypopg", "orafce", "pg_variables", "set_user"];
+    private static readonly string[] s_permanentExtensions = ["dblink", "hypopg", "orafce", "pg_variables", "set_user"];
 
     private readonly Dictionary<ulong, NameEffect> _byName = [];
     private readonly Dictionary<uint, NameEffect> _byId = [];
@@ -23,13 +23,13 @@ internal sealed partial class BuiltIns
     /// <summary>The settings that need no privilege and those of preloaded modules, with their contexts.</summary>
     private readonly Dictionary<string, string> _contexts = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <param name="rows">Rows of <see cref="SchemaQuestion.BuiltIns"/>.</param>
+    /// <param name="rows">Rows of <see cref="CatalogQueries.SelectBuiltIns"/>.</param>
     internal BuiltIns(IEnumerable<string?[]> rows)
     {
         foreach (var row in rows)
         {
             if (row is [_, { } view, { } settings])
-                (SettingsView, Settings) = (uint.Parse(view, CultureInfo.InvariantCulture), settings.Split(' '));
+                (SettingsViewOid, Settings) = (uint.Parse(view, CultureInfo.InvariantCulture), settings.Split(' '));
 
             foreach (var pair in row is [_, { } contexts] ? contexts.Split(' ') : [])
             {
@@ -37,25 +37,25 @@ internal sealed partial class BuiltIns
                     _contexts[setting] = context;
             }
 
-            if (row is not [_, { } id, { } name, { } volatility, { } marks])
+            if (row is not [_, { } id, { } name, { } volatility, { } flags])
                 continue;
 
-            var key = NameKey.Of(name);
-            var effect = Declared(name, volatility == "v", marks, extension: null);
+            var key = NameKey.From(name);
+            var effect = InferEffect(name, volatility == "v", flags, extension: null);
 
             // Only a text shows the arguments of set_config, so that stays unknown here.
-            var within = Understood.GetValueOrDefault(key, effect);
-            if (!ReferenceEquals(within, NameEffect.None))
-                _byId[uint.Parse(id, CultureInfo.InvariantCulture)] = within.By($"calls {name}");
+            var indirect = ExactEffects.GetValueOrDefault(key, effect);
+            if (!ReferenceEquals(indirect, NameEffect.None))
+                _byId[uint.Parse(id, CultureInfo.InvariantCulture)] = indirect.WithUsage($"calls {name}");
 
-            var both = _byName.GetValueOrDefault(key, NameEffect.None).With(effect, effect.Does);
-            _byName[key] = both.By($"calls {name}");
+            var merged = _byName.GetValueOrDefault(key, NameEffect.None).Merge(effect, effect.Description);
+            _byName[key] = merged.WithUsage($"calls {name}");
         }
 
         // Their effects are read from the text, so the quick scan has to give up at them.
-        foreach (var (key, word) in Keywords.All)
+        foreach (var (key, keyword) in Keywords.All)
         {
-            if (word is Keyword.Function or Keyword.SetConfig)
+            if (keyword is Keyword.Function or Keyword.SetConfig)
                 _byName[key] = new NameEffect(StateEffects.None);
             else
                 _byName.TryAdd(key, NameEffect.None);
@@ -63,32 +63,38 @@ internal sealed partial class BuiltIns
     }
 
     /// <summary>The functions whose effect is known exactly, in any database.</summary>
-    internal static FrozenDictionary<ulong, NameEffect> Understood { get; } = MakeUnderstood();
+    internal static FrozenDictionary<ulong, NameEffect> ExactEffects { get; } = BuildExactEffects();
 
-    /// <summary>Functions whose effect only ends with the connection; used until the catalogue has been read.</summary>
-    internal static IEnumerable<(string Name, string Extension)> Lasting =>
+    /// <summary>Functions whose effect only ends with the connection; used until the catalog has been read.</summary>
+    internal static IEnumerable<(string Name, string Extension)> PermanentFunctions =>
         from name in (
             "isn_weak hll_set_defaults hll_set_max_sparse hll_set_output_version pg_create_physical_replication_slot "
             + "pg_create_logical_replication_slot pg_copy_physical_replication_slot pg_copy_logical_replication_slot "
             + "pg_replication_origin_session_setup pg_start_backup pg_backup_start dblink_connect dblink_connect_u "
             + "hypopg_create_index pgv_set set_user"
         ).Split(' ')
-        select (name, s_lasting.FirstOrDefault(one => name.StartsWith(one, StringComparison.Ordinal), "pg_variables"));
+        select (
+            name,
+            s_permanentExtensions.FirstOrDefault(
+                extension => name.StartsWith(extension, StringComparison.Ordinal),
+                "pg_variables"
+            )
+        );
 
     /// <summary>The id of pg_settings.</summary>
-    internal uint? SettingsView { get; }
+    internal uint? SettingsViewOid { get; }
 
     /// <summary>The settings that a session can change; null if they are unknown.</summary>
     internal string[]? Settings { get; }
 
-    /// <summary>Only the keywords and <see cref="Understood"/>.</summary>
-    internal static BuiltIns Least => field ??= new([]);
+    /// <summary>Only the keywords and <see cref="ExactEffects"/>.</summary>
+    internal static BuiltIns Minimal => field ??= new([]);
 
     /// <summary>Only a superuser or a grant allows SET and RESET of this setting. False if that is unknown.</summary>
     internal bool NeedsPrivilege(string name) =>
         _contexts.TryGetValue(name, out var context)
             ? context != "user"
-            : _contexts.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.Is(name, "seed");
+            : _contexts.Count > 0 && !SettingNames.IsUnlisted(name) && !SettingNames.AreEqual(name, "seed");
 
     /// <summary>
     /// Every session accepts any value for this custom setting, until a library that defines it is loaded.
@@ -101,51 +107,62 @@ internal sealed partial class BuiltIns
     internal NameEffect? Find(uint id) => _byId.GetValueOrDefault(id);
 
     /// <summary>The effect of a function whose code dcp cannot read.</summary>
-    /// <param name="marks">As in <see cref="SchemaQuestion"/>.</param>
-    internal static NameEffect Declared(string name, bool isVolatile, string marks, string? extension)
+    /// <param name="flags">As in <see cref="CatalogQueries"/>.</param>
+    internal static NameEffect InferEffect(string name, bool isVolatile, string flags, string? extension)
     {
-        var traits = TraitsOf(name, isVolatile) | (HostNames.Has(Encoding.UTF8.GetBytes(name)) ? HostNames.Traits : 0);
+        var traits =
+            GetTraits(name, isVolatile)
+            | (HostDependentNames.Contains(Encoding.UTF8.GetBytes(name)) ? HostDependentNames.Traits : 0);
 
         // In C, what serves a row, a type or an index does nothing else, and no client calls it.
-        if (marks.Contains('s') || !(Changing().IsMatch(name) || (isVolatile && !Harmless().IsMatch(name))))
-            return traits == TextTraits.None ? NameEffect.None : new NameEffect(StateEffects.None, traits);
+        if (
+            flags.Contains('s')
+            || !(SideEffectPattern().IsMatch(name) || (isVolatile && !HarmlessPattern().IsMatch(name)))
+        )
+            return traits == SqlTraits.None ? NameEffect.None : new NameEffect(StateEffects.None, traits);
 
-        return Keeping().IsMatch(name)
+        return NotRestorablePattern().IsMatch(name)
                 ? new(
-                    StateEffects.Unknown | StateEffects.Lasts | StateEffects.Keeps,
-                    Volatile,
+                    StateEffects.Unknown | StateEffects.NotResettable | StateEffects.NotRestorable,
+                    VolatileTraits,
                     "changes the session permanently"
                 )
-            : s_lasting.Contains(extension)
-                ? new(StateEffects.Unknown | StateEffects.Lasts, Volatile, $"is part of {extension}")
-            : new(StateEffects.Unknown, Volatile, "is volatile and not written in SQL or PL/pgSQL");
+            : s_permanentExtensions.Contains(extension)
+                ? new(StateEffects.Unknown | StateEffects.NotResettable, VolatileTraits, $"is part of {extension}")
+            : new(StateEffects.Unknown, VolatileTraits, "is volatile and not written in SQL or PL/pgSQL");
     }
 
     /// <summary>A volatile function may write, according to PostgreSQL.</summary>
-    internal static TextTraits TraitsOf(string name, bool isVolatile) =>
-        isVolatile && !OnlyReturns().IsMatch(name) ? Volatile : TextTraits.None;
+    internal static SqlTraits GetTraits(string name, bool isVolatile) =>
+        isVolatile && !StandbySafePattern().IsMatch(name) ? VolatileTraits : SqlTraits.None;
 
-    private static FrozenDictionary<ulong, NameEffect> MakeUnderstood()
+    private static FrozenDictionary<ulong, NameEffect> BuildExactEffects()
     {
         Dictionary<ulong, NameEffect> all = [];
-        Add("pg_advisory_lock", new(StateEffects.Locks, Advisory | TextTraits.WaitsForLock, "takes an advisory lock"));
-        Add("pg_try_advisory_lock", new(StateEffects.Locks, Advisory, "takes an advisory lock"));
-        Add("pg_advisory_xact_lock", new(StateEffects.None, Advisory | TextTraits.WaitsForLock));
-        Add("pg_try_advisory_xact_lock", new(StateEffects.None, Advisory));
-        Add("pg_advisory_unlock pg_advisory_unlock_all", new(StateEffects.Ends, Advisory));
-        Add("nextval setval", new(StateEffects.None, Volatile));
-        Add("currval lastval", new(StateEffects.Recalls, TextTraits.Primary));
-        Add("setseed", new(StateEffects.Unsure, TextTraits.Primary, "sets the seed of random()"));
-        Add("pg_cancel_backend pg_terminate_backend", new(StateEffects.None, TextTraits.Primary | TextTraits.Signals));
+        Add(
+            "pg_advisory_lock",
+            new(StateEffects.AdvisoryLocks, AdvisoryTraits | SqlTraits.WaitsForLock, "takes an advisory lock")
+        );
+        Add("pg_try_advisory_lock", new(StateEffects.AdvisoryLocks, AdvisoryTraits, "takes an advisory lock"));
+        Add("pg_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits | SqlTraits.WaitsForLock));
+        Add("pg_try_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits));
+        Add("pg_advisory_unlock pg_advisory_unlock_all", new(StateEffects.ReleasesState, AdvisoryTraits));
+        Add("nextval setval", new(StateEffects.None, VolatileTraits));
+        Add("currval lastval", new(StateEffects.ReadsCurrval, SqlTraits.RequiresPrimary));
+        Add("setseed", new(StateEffects.NotObservable, SqlTraits.RequiresPrimary, "sets the seed of random()"));
+        Add(
+            "pg_cancel_backend pg_terminate_backend",
+            new(StateEffects.None, SqlTraits.RequiresPrimary | SqlTraits.SignalsBackend)
+        );
         return all.ToFrozenDictionary();
 
         void Add(string names, NameEffect effect)
         {
             foreach (var name in names.Split(' '))
             {
-                all[NameKey.Of(name)] = effect;
+                all[NameKey.From(name)] = effect;
                 if (name.EndsWith("lock", StringComparison.Ordinal))
-                    all[NameKey.Of($"{name}_shared")] = effect;
+                    all[NameKey.From($"{name}_shared")] = effect;
             }
         }
     }
@@ -160,7 +177,7 @@ internal sealed partial class BuiltIns
             + "|with_max_staleness|txid_status|current_query|brin_summarize.*|binary_upgrade_.*|pg_.*_size"
             + "|pg_(xact|is|stat|ls|read|control|buffercache|current|last|get|lock|blocking|partition|sequence)_.*)$"
     )]
-    private static partial Regex Harmless();
+    private static partial Regex HarmlessPattern();
 
     /// <summary>
     /// Volatile functions that a standby can run, because they only return a number, a time or a key.
@@ -169,11 +186,11 @@ internal sealed partial class BuiltIns
         "^(random|random_normal|clock_timestamp|timeofday|pg_sleep.*|gen_random_(uuid|bytes)|gen_salt|uuid_generate_.*"
             + "|uuidv[47])$"
     )]
-    private static partial Regex OnlyReturns();
+    private static partial Regex StandbySafePattern();
 
     /// <summary>Functions that change a session or run any SQL, although they are not declared volatile.</summary>
     [GeneratedRegex("^(isn_weak|hll_set_.*|crosstab.*|connectby|xpath_table|(table|schema|database)_to_xml.*)$")]
-    private static partial Regex Changing();
+    private static partial Regex SideEffectPattern();
 
     /// <summary>
     /// Functions with an effect that only ends with the connection, and that their client needs again.
@@ -182,5 +199,5 @@ internal sealed partial class BuiltIns
         "^(isn_weak|hll_set_.*|pg_(create|copy)_(physical|logical)_replication_slot"
             + "|pg_replication_origin_session_setup|pg_(start_backup|backup_start))$"
     )]
-    private static partial Regex Keeping();
+    private static partial Regex NotRestorablePattern();
 }

@@ -25,65 +25,65 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
     internal string this[string column] => Values.GetValueOrDefault(column, "");
 
     /// <summary>The number of the socket in PgBouncer, and that of the linked one; 0 for none.</summary>
-    internal int Number => NumberOf("fd");
+    internal int Number => ParseNumber("fd");
 
-    internal int Link => NumberOf("link");
+    internal int Link => ParseNumber("link");
 
     /// <summary>The cancel key that the client was given. For a server, the one from the database.</summary>
     internal ulong CancelKey =>
         this["cancel"] is var text && ulong.TryParse(text, CultureInfo.InvariantCulture, out var key) ? key
-        : long.TryParse(text, CultureInfo.InvariantCulture, out var signed) ? (ulong)signed
+        : long.TryParse(text, CultureInfo.InvariantCulture, out var signedKey) ? (ulong)signedKey
         : 0;
 
-    /// <summary>The address of a listening socket, in the form of <see cref="IArrival.Listeners"/>.</summary>
-    internal string ListenerName(PoolerSettings settings)
+    /// <summary>The address of a listening socket, in the form of <see cref="ITakeoverReceiver.Listeners"/>.</summary>
+    internal string GetListenerName(PoolerSettings settings)
     {
         if (this["addr"] == "unix")
             return new UnixDomainSocketEndPoint(
-                Target.SocketPathOf(settings.UnixSocketDir, settings.ListenPort)
+                Target.GetSocketPath(settings.UnixSocketDir, settings.ListenPort)
             ).ToString();
         return IPAddress.TryParse(this["addr"], out var address)
-            ? new IPEndPoint(address, NumberOf("port")).ToString()
+            ? new IPEndPoint(address, ParseNumber("port")).ToString()
             : "";
     }
 
-    internal TakenClient ToClient() =>
+    internal ClientTransferState ToClient() =>
         new()
         {
             Database = this["database"],
             User = this["user"],
-            Requested =
+            StartupParameters =
             [
                 .. from item in s_parameters
                 where this[item.Column].Length > 0
                 select KeyValuePair.Create(item.Parameter, this[item.Column]),
             ],
             Parameters = ParameterValues.Empty,
-            AtLogin = ParameterValues.Empty,
-            Prepared = [],
+            LoginParameters = ParameterValues.Empty,
+            SqlPrepared = [],
             CancelKey = CancelKey,
             Age = TimeSpan.Zero,
             Secret = this["password"] is { Length: > 0 } secret ? secret : null,
             Keys =
-                KeyOf("scram_client_key") is { } client && KeyOf("scram_server_key") is { } server
+                ParseKey("scram_client_key") is { } client && ParseKey("scram_server_key") is { } server
                     ? new ScramKeys(client, server)
                     : null,
             Statements = [],
-            HasSomeParameters = true,
+            HasPartialParameters = true,
         };
 
     /// <summary>The database's process id and secret, as in a cancel request.</summary>
-    internal (int ProcessId, byte[] Secret) ServerKey()
+    internal (int ProcessId, byte[] Secret) GetServerKey()
     {
         var secret = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32BigEndian(secret, (uint)CancelKey);
         return ((int)(CancelKey >> 32), secret);
     }
 
-    private int NumberOf(string column) =>
+    private int ParseNumber(string column) =>
         int.TryParse(this[column], CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    private byte[]? KeyOf(string column)
+    private byte[]? ParseKey(string column)
     {
         if (this[column] is not ['\\', 'x', .. var digits] || digits.Length != 2 * ScramKeys.Length)
             return null;

@@ -1,7 +1,7 @@
 using Dcp.Server.Admin;
 using Dcp.Server.Config;
-using Dcp.Server.Statements;
-using Dcp.Server.Web.Export;
+using Dcp.Server.QueryStats;
+using Dcp.Server.Web.Exporters;
 
 namespace Dcp.Server.Web.Otlp;
 
@@ -13,11 +13,11 @@ namespace Dcp.Server.Web.Otlp;
 internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) : IAsyncDisposable
 {
     /// <summary>Limit of statements in one message.</summary>
-    private const int MostSpans = 512;
+    private const int MaxSpansPerBatch = 512;
 
     private static readonly TimeSpan s_spanInterval = TimeSpan.FromSeconds(5);
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private CancellationTokenSource? _stop;
     private MetricsConfig? _config;
     private Task _loop = Task.CompletedTask;
@@ -25,7 +25,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     /// <summary>Starts, changes or stops (null) the export. Returns at once.</summary>
     internal void Configure(MetricsConfig? config)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (Equals(config, _config))
                 return;
@@ -54,7 +54,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     public async ValueTask DisposeAsync()
     {
         Task loop;
-        lock (_gate)
+        lock (_lock)
         {
             _stop?.Cancel();
             loop = _loop;
@@ -67,7 +67,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     {
         if (config.OtlpEndpoint is not { } endpoint)
             return;
-        var resource = OtlpResource.Of(control, config);
+        var resource = OtlpResource.Create(control, config);
         using OtlpSender sender = new(
             "metrics",
             endpoint,
@@ -100,7 +100,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     {
         if (config.TracesEndpoint is not { } endpoint)
             return;
-        var resource = OtlpResource.Of(control, config);
+        var resource = OtlpResource.Create(control, config);
         var interval = config.OtlpInterval < s_spanInterval ? config.OtlpInterval : s_spanInterval;
         using OtlpSender sender = new("spans", endpoint, interval, config, control.Version, control.Host.Log, clock);
         List<StatementSpan> batch = [];
@@ -108,18 +108,19 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
             .RunAsync(
                 async (timeout, cancellation) =>
                 {
-                    while (await SendSomeAsync(sender, batch, resource, timeout, cancellation).ConfigureAwait(false))
-                    { }
+                    while (
+                        await TrySendBatchAsync(sender, batch, resource, timeout, cancellation).ConfigureAwait(false)
+                    ) { }
                 },
                 stop
             )
             .ConfigureAwait(false);
-        control.Host.Spans.Count(batch.Count, isSent: false);
+        control.Host.Spans.RecordOutcome(batch.Count, isSent: false);
     }
 
     /// <summary>Sends the oldest spans. False if there are none, or if the receiver did not accept them.</summary>
     /// <param name="batch">Spans that wait for a retry, before and after the call.</param>
-    private async Task<bool> SendSomeAsync(
+    private async Task<bool> TrySendBatchAsync(
         OtlpSender sender,
         List<StatementSpan> batch,
         IReadOnlyList<KeyValuePair<string, string>> resource,
@@ -128,13 +129,13 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     )
     {
         var queue = control.Host.Spans;
-        batch.AddRange(queue.Take(MostSpans - batch.Count));
+        batch.AddRange(queue.Dequeue(MaxSpansPerBatch - batch.Count));
         if (batch.Count == 0)
             return false;
         OtlpResult? result = null;
         try
         {
-            var body = OtlpSpans.Write(batch, control.Host.Catalog.Config, resource, control.Version);
+            var body = OtlpSpans.Write(batch, control.Host.Registry.Config, resource, control.Version);
             result = await sender.SendAsync(body, timeout, cancellation).ConfigureAwait(false);
             return result.Rejected is not null;
         }
@@ -143,8 +144,8 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
             if (result is not { IsRetryable: true })
             {
                 var lost = (int)Math.Min(result?.Rejected ?? ulong.MaxValue, (ulong)batch.Count);
-                queue.Count(lost, isSent: false);
-                queue.Count(batch.Count - lost, isSent: true);
+                queue.RecordOutcome(lost, isSent: false);
+                queue.RecordOutcome(batch.Count - lost, isSent: true);
                 batch.Clear();
             }
         }

@@ -1,4 +1,4 @@
-using Dcp.Server.Web.Export;
+using Dcp.Server.Web.Exporters;
 
 namespace Dcp.Server.Web.Otlp;
 
@@ -21,46 +21,48 @@ internal static class OtlpMessage
     )
     {
         ProtobufWriter scope = new();
-        scope.Text(1, "dcp");
-        scope.Text(2, NumberIn(version));
-        ProtobufWriter ofScope = new();
-        ofScope.Message(1, scope);
+        scope.WriteString(1, "dcp");
+        scope.WriteString(2, GetVersionNumber(version));
+        ProtobufWriter scopeMessage = new();
+        scopeMessage.WriteMessage(1, scope);
         foreach (var item in items)
-            ofScope.Message(2, item);
-        ofScope.Text(3, SchemaUrl);
+            scopeMessage.WriteMessage(2, item);
+        scopeMessage.WriteString(3, SchemaUrl);
 
         ProtobufWriter attributes = new();
         foreach (var (name, value) in resource)
-            attributes.Message(1, KeyValue(name, value));
-        ProtobufWriter ofResource = new();
-        ofResource.Message(1, attributes);
-        ofResource.Message(2, ofScope);
-        ofResource.Text(3, SchemaUrl);
+            attributes.WriteMessage(1, KeyValue(name, value));
+        ProtobufWriter resourceMessage = new();
+        resourceMessage.WriteMessage(1, attributes);
+        resourceMessage.WriteMessage(2, scopeMessage);
+        resourceMessage.WriteString(3, SchemaUrl);
         ProtobufWriter request = new();
-        request.Message(1, ofResource);
+        request.WriteMessage(1, resourceMessage);
         return request.Written.ToArray();
     }
 
     /// <summary>The number in <c>dcp 1.2.3</c>, which the commit may follow.</summary>
-    internal static string NumberIn(string version) => version.Split(' ')[1];
+    internal static string GetVersionNumber(string version) => version.Split(' ')[1];
 
-    internal static ProtobufWriter KeyValue(string name, string value) => KeyValue(name, any => any.Text(1, value));
+    internal static ProtobufWriter KeyValue(string name, string value) =>
+        KeyValue(name, any => any.WriteString(1, value));
 
     internal static ProtobufWriter KeyValue(string name, long value) =>
-        KeyValue(name, any => any.Unsigned(3, (ulong)value));
+        KeyValue(name, any => any.WriteUInt64(3, (ulong)value));
 
-    internal static ProtobufWriter KeyValue(string name, double value) => KeyValue(name, any => any.Double(4, value));
+    internal static ProtobufWriter KeyValue(string name, double value) =>
+        KeyValue(name, any => any.WriteDouble(4, value));
 
     /// <summary>Since the epoch.</summary>
-    internal static ulong Nanoseconds(DateTimeOffset moment) => (ulong)(moment - DateTimeOffset.UnixEpoch).Ticks * 100;
+    internal static ulong Nanoseconds(DateTimeOffset time) => (ulong)(time - DateTimeOffset.UnixEpoch).Ticks * 100;
 
     private static ProtobufWriter KeyValue(string name, Action<ProtobufWriter> write)
     {
         ProtobufWriter value = new();
         write(value);
         ProtobufWriter pair = new();
-        pair.Text(1, name);
-        pair.Message(2, value);
+        pair.WriteString(1, name);
+        pair.WriteMessage(2, value);
         return pair;
     }
 }

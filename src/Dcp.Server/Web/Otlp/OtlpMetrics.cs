@@ -1,5 +1,5 @@
-using Dcp.Server.Metrics;
-using Dcp.Server.Web.Export;
+using Dcp.Server.Telemetry;
+using Dcp.Server.Web.Exporters;
 
 namespace Dcp.Server.Web.Otlp;
 
@@ -27,66 +27,66 @@ internal static class OtlpMetrics
         DateTimeOffset now
     )
     {
-        Moments moments = new(OtlpMessage.Nanoseconds(started), OtlpMessage.Nanoseconds(now));
+        TimeRange range = new(OtlpMessage.Nanoseconds(started), OtlpMessage.Nanoseconds(now));
         return OtlpMessage.Write(
-            families.Where(family => family.Points.Count > 0).Select(family => Metric(family, moments)),
+            families.Where(family => family.Points.Count > 0).Select(family => Metric(family, range)),
             resource,
             version
         );
     }
 
-    private static ProtobufWriter Metric(MetricFamily family, Moments moments)
+    private static ProtobufWriter Metric(MetricFamily family, TimeRange range)
     {
         ProtobufWriter metric = new();
-        metric.Text(1, family.Name);
-        metric.Text(2, family.Help);
+        metric.WriteString(1, family.Name);
+        metric.WriteString(2, family.Help);
         if (family.Unit.Length > 0)
-            metric.Text(3, family.Unit);
+            metric.WriteString(3, family.Unit);
         ProtobufWriter data = new();
         foreach (var point in family.Points)
-            data.Message(
+            data.WriteMessage(
                 1,
                 point.Histogram is { } histogram
-                    ? HistogramPoint(family, point, histogram, moments)
-                    : NumberPoint(family, point, moments)
+                    ? HistogramPoint(family, point, histogram, range)
+                    : NumberPoint(family, point, range)
             );
         switch (family.Type)
         {
             case MetricType.Gauge:
-                metric.Message(5, data);
+                metric.WriteMessage(5, data);
                 break;
             case MetricType.Histogram:
-                data.Unsigned(2, Cumulative);
-                metric.Message(10, data);
+                data.WriteUInt64(2, Cumulative);
+                metric.WriteMessage(10, data);
                 break;
             default:
-                data.Unsigned(2, Cumulative);
+                data.WriteUInt64(2, Cumulative);
                 if (family.Type == MetricType.Counter)
-                    data.Unsigned(3, 1);
-                metric.Message(7, data);
+                    data.WriteUInt64(3, 1);
+                metric.WriteMessage(7, data);
                 break;
         }
 
         return metric;
     }
 
-    private static ProtobufWriter NumberPoint(MetricFamily family, MetricPoint point, Moments moments)
+    private static ProtobufWriter NumberPoint(MetricFamily family, MetricPoint point, TimeRange range)
     {
         ProtobufWriter number = new();
         if (family.Type != MetricType.Gauge)
-            number.Fixed(2, moments.Started);
-        number.Fixed(3, moments.Now);
-        number.Double(4, point.Value);
+            number.WriteFixed64(2, range.Started);
+        number.WriteFixed64(3, range.Now);
+        number.WriteDouble(4, point.Value);
         foreach (var (name, value) in point.Labels)
-            number.Message(7, OtlpMessage.KeyValue(name, value));
+            number.WriteMessage(7, OtlpMessage.KeyValue(name, value));
         return number;
     }
 
     private static ProtobufWriter HistogramPoint(
         MetricFamily family,
         MetricPoint point,
-        LatencyFigures figures,
-        Moments moments
+        LatencyStats stats,
+        TimeRange range
     )
     {
         ProtobufWriter histogram = new();
@@ -95,31 +95,34 @@ internal static class OtlpMetrics
                 ? [.. point.Labels, .. s_system]
                 : point.Labels
         )
-            histogram.Message(1, OtlpMessage.KeyValue(name, value));
-        histogram.Fixed(2, moments.Started);
-        histogram.Fixed(3, moments.Now);
-        histogram.Fixed(4, (ulong)figures.Count);
-        histogram.Double(5, figures.SumSeconds);
-        histogram.Signed(6, LatencyBuckets.Schema);
-        histogram.Fixed(7, (ulong)figures.Counts[0]);
-        var (first, last) = (1, figures.Counts.Count - 1);
-        while (first < last && figures.Counts[first] == 0)
+            histogram.WriteMessage(1, OtlpMessage.KeyValue(name, value));
+        histogram.WriteFixed64(2, range.Started);
+        histogram.WriteFixed64(3, range.Now);
+        histogram.WriteFixed64(4, (ulong)stats.Count);
+        histogram.WriteDouble(5, stats.SumSeconds);
+        histogram.WriteSInt64(6, LatencyBuckets.Schema);
+        histogram.WriteFixed64(7, (ulong)stats.Counts[0]);
+        var (first, last) = (1, stats.Counts.Count - 1);
+        while (first < last && stats.Counts[first] == 0)
             first++;
-        while (last > first && figures.Counts[last] == 0)
+        while (last > first && stats.Counts[last] == 0)
             last--;
-        if (figures.Counts[last] > 0)
+        if (stats.Counts[last] > 0)
         {
             // Bucket i is above bound i-1, which is base^(First * PerDoubling + i - 1).
             ProtobufWriter buckets = new();
-            buckets.Signed(1, (LatencyBuckets.First * LatencyBuckets.PerDoubling) + first - 1);
-            buckets.PackedUnsigned(2, figures.Counts.Skip(first).Take(last - first + 1).Select(count => (ulong)count));
-            histogram.Message(8, buckets);
+            buckets.WriteSInt64(1, (LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling) + first - 1);
+            buckets.WritePackedUnsigned(
+                2,
+                stats.Counts.Skip(first).Take(last - first + 1).Select(count => (ulong)count)
+            );
+            histogram.WriteMessage(8, buckets);
         }
 
-        histogram.Double(14, LatencyBuckets.Seconds(0));
+        histogram.WriteDouble(14, LatencyBuckets.Seconds(0));
         return histogram;
     }
 
     /// <summary>Nanoseconds since the epoch.</summary>
-    private readonly record struct Moments(ulong Started, ulong Now);
+    private readonly record struct TimeRange(ulong Started, ulong Now);
 }

@@ -9,19 +9,19 @@ namespace Dcp.Server.Web.Otlp;
 /// </summary>
 internal static class OtlpResource
 {
-    internal static IReadOnlyList<KeyValuePair<string, string>> Of(IPoolerControl control, MetricsConfig config)
+    internal static IReadOnlyList<KeyValuePair<string, string>> Create(IPoolerControl control, MetricsConfig config)
     {
-        Dictionary<string, string> all = new(StringComparer.Ordinal)
+        Dictionary<string, string> attributes = new(StringComparer.Ordinal)
         {
             ["service.name"] = "dcp",
-            ["service.version"] = OtlpMessage.NumberIn(control.Version),
+            ["service.version"] = OtlpMessage.GetVersionNumber(control.Version),
 
             // The id stays the same after a restart, and differs between processes on a host.
             ["service.instance.id"] = $"{Environment.MachineName}:{control.Host.Settings.ListenPort}",
             ["host.name"] = Environment.MachineName,
         };
         foreach (var (name, value) in config.Attributes)
-            all[name] = value;
-        return [.. all];
+            attributes[name] = value;
+        return [.. attributes];
     }
 }

@@ -8,55 +8,60 @@ namespace Dcp.Server.Web.Otlp;
 /// </summary>
 internal static class OtlpResponse
 {
-    private const int Longest = 64 * 1024;
-    private const int LongestShown = 300;
+    private const int MaxLength = 64 * 1024;
+    private const int MaxShownLength = 300;
 
     internal static async Task<OtlpResult> ReadAsync(
         HttpResponseMessage response,
-        string what,
+        string itemName,
         CancellationToken cancellation
     )
     {
         await using var stream = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
-        var bytes = new byte[Longest];
+        var bytes = new byte[MaxLength];
         var length = await stream
             .ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation)
             .ConfigureAwait(false);
-        return Read(bytes.AsSpan(0, length), what);
+        return Read(bytes.AsSpan(0, length), itemName);
     }
 
     /// <summary>An invalid answer is no problem, because the receiver has accepted the message anyway.</summary>
-    internal static OtlpResult Read(ReadOnlySpan<byte> response, string what)
+    internal static OtlpResult Read(ReadOnlySpan<byte> response, string itemName)
     {
         ulong rejected = 0;
         var text = "";
-        if (!TryField(response, 1, out var partial, out _))
+        if (!TryFindField(response, 1, out var partial, out _))
             return new OtlpResult(Problem: null) { Rejected = 0 };
-        if (TryField(partial, 1, out _, out var count))
+        if (TryFindField(partial, 1, out _, out var count))
             rejected = count;
-        if (TryField(partial, 2, out var message, out _))
+        if (TryFindField(partial, 2, out var message, out _))
             text = Encoding.UTF8.GetString(message);
-        if (text.Length > LongestShown)
-            text = text[..LongestShown];
-        var problem = $"{rejected} of the {what} were rejected{(text.Length > 0 ? $": {text}" : "")}";
+        if (text.Length > MaxShownLength)
+            text = text[..MaxShownLength];
+        var problem = $"{rejected} of the {itemName} were rejected{(text.Length > 0 ? $": {text}" : "")}";
         return new OtlpResult(rejected == 0 ? null : problem) { Rejected = rejected };
     }
 
     /// <summary>Finds the first field with this number in a message.</summary>
-    private static bool TryField(ReadOnlySpan<byte> message, int wanted, out ReadOnlySpan<byte> bytes, out ulong number)
+    private static bool TryFindField(
+        ReadOnlySpan<byte> message,
+        int fieldNumber,
+        out ReadOnlySpan<byte> bytes,
+        out ulong number
+    )
     {
         bytes = default;
         number = 0;
-        while (TryVarint(ref message, out var tag))
+        while (TryReadVarint(ref message, out var tag))
         {
             switch (tag & 7)
             {
-                case 0 when TryVarint(ref message, out number):
+                case 0 when TryReadVarint(ref message, out number):
                     break;
                 case 1 when message.Length >= 8:
                     message = message[8..];
                     break;
-                case 2 when TryVarint(ref message, out var length) && length <= (ulong)message.Length:
+                case 2 when TryReadVarint(ref message, out var length) && length <= (ulong)message.Length:
                     bytes = message[..(int)length];
                     message = message[(int)length..];
                     break;
@@ -67,14 +72,14 @@ internal static class OtlpResponse
                     return false;
             }
 
-            if (tag >> 3 == (ulong)wanted)
+            if (tag >> 3 == (ulong)fieldNumber)
                 return true;
         }
 
         return false;
     }
 
-    private static bool TryVarint(ref ReadOnlySpan<byte> bytes, out ulong value)
+    private static bool TryReadVarint(ref ReadOnlySpan<byte> bytes, out ulong value)
     {
         value = 0;
         for (var i = 0; i < Math.Min(bytes.Length, 10); i++)

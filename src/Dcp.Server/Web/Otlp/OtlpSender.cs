@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using Dcp.Server.Config;
-using Dcp.Server.Metrics;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Web.Otlp;
 
@@ -9,9 +9,9 @@ namespace Dcp.Server.Web.Otlp;
 /// Sends messages to a receiver of OTLP over HTTP. If it is down for an hour, the log has only two lines about it. For
 /// one task at a time.
 /// </summary>
-/// <param name="what">The content of the messages: <c>metrics</c> or <c>spans</c>.</param>
+/// <param name="itemName">The content of the messages: <c>metrics</c> or <c>spans</c>.</param>
 internal sealed class OtlpSender(
-    string what,
+    string itemName,
     Uri endpoint,
     TimeSpan interval,
     MetricsConfig config,
@@ -20,15 +20,15 @@ internal sealed class OtlpSender(
     TimeProvider clock
 ) : IDisposable
 {
-    private static readonly TimeSpan s_farewell = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_connectionLife = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan s_longestBackoff = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan s_longestRetryAfter = TimeSpan.FromHours(1);
+    private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_connectionLifetime = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan s_maxBackoff = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_maxRetryAfter = TimeSpan.FromHours(1);
 
     private readonly HttpClient _http = new(
         new SocketsHttpHandler
         {
-            PooledConnectionLifetime = s_connectionLife,
+            PooledConnectionLifetime = s_connectionLifetime,
             AllowAutoRedirect = false,
             UseCookies = false,
         }
@@ -51,7 +51,7 @@ internal sealed class OtlpSender(
     /// </summary>
     internal async Task RunAsync(Func<TimeSpan, CancellationToken, Task> send, CancellationToken stop)
     {
-        log.Note($"otlp: sending {what} to {endpoint}");
+        log.Note($"otlp: sending {itemName} to {endpoint}");
         using PeriodicTimer timer = new(interval, clock);
         try
         {
@@ -65,7 +65,10 @@ internal sealed class OtlpSender(
         catch (OperationCanceledException)
         {
             if (_problem is null)
-                await send(config.OtlpTimeout < s_farewell ? config.OtlpTimeout : s_farewell, CancellationToken.None)
+                await send(
+                        config.OtlpTimeout < s_shutdownTimeout ? config.OtlpTimeout : s_shutdownTimeout,
+                        CancellationToken.None
+                    )
                     .ConfigureAwait(false);
         }
     }
@@ -76,8 +79,8 @@ internal sealed class OtlpSender(
         var result = await TrySendAsync(body, timeout, stop).ConfigureAwait(false);
         if (result.IsRetryable)
         {
-            _pause = result.RetryAfter is { } asked ? Within(asked, s_longestRetryAfter) : _backoff;
-            _backoff = Within((_backoff * 2) + interval, s_longestBackoff);
+            _pause = result.RetryAfter is { } retryAfter ? Clamp(retryAfter, s_maxRetryAfter) : _backoff;
+            _backoff = Clamp((_backoff * 2) + interval, s_maxBackoff);
         }
         else
         {
@@ -88,17 +91,17 @@ internal sealed class OtlpSender(
         if (result.Problem is not null && _problem is null)
             log.Warn($"otlp: {endpoint}: {result.Problem}; retrying in {next.TotalSeconds:0.###} s");
         else if (result.Problem is null && _problem is not null)
-            log.Note($"otlp: {endpoint} is accepting {what} again");
+            log.Note($"otlp: {endpoint} is accepting {itemName} again");
         _problem = result.Problem;
         return result;
     }
 
     public void Dispose() => _http.Dispose();
 
-    private static TimeSpan Within(TimeSpan time, TimeSpan most) => new(Math.Clamp(time.Ticks, 0, most.Ticks));
+    private static TimeSpan Clamp(TimeSpan time, TimeSpan max) => new(Math.Clamp(time.Ticks, 0, max.Ticks));
 
     /// <summary>Reads a refusal. https://opentelemetry.io/docs/specs/otlp/#retryable-response-codes</summary>
-    private OtlpResult Refusal(HttpResponseMessage response) =>
+    private OtlpResult ReadRejection(HttpResponseMessage response) =>
         new($"returned {(int)response.StatusCode} {response.ReasonPhrase}")
         {
             IsRetryable =
@@ -114,21 +117,21 @@ internal sealed class OtlpSender(
 
     private async Task<OtlpResult> TrySendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
     {
-        using CancellationTokenSource late = new(timeout, clock);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+        using CancellationTokenSource deadline = new(timeout, clock);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Post, endpoint) { Content = new ByteArrayContent(body) };
             request.Content.Headers.ContentType = new MediaTypeHeaderValue(OtlpMessage.ContentType);
-            request.Headers.UserAgent.ParseAdd($"dcp/{OtlpMessage.NumberIn(version)}");
+            request.Headers.UserAgent.ParseAdd($"dcp/{OtlpMessage.GetVersionNumber(version)}");
             foreach (var (name, value) in config.Headers)
                 request.Headers.TryAddWithoutValidation(name, value);
             using var response = await _http
                 .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token)
                 .ConfigureAwait(false);
             return response.IsSuccessStatusCode
-                ? await OtlpResponse.ReadAsync(response, what, limit.Token).ConfigureAwait(false)
-                : Refusal(response);
+                ? await OtlpResponse.ReadAsync(response, itemName, limit.Token).ConfigureAwait(false)
+                : ReadRejection(response);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

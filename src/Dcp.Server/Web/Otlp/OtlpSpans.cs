@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using Dcp.Server.Config;
+using Dcp.Server.QueryStats;
 using Dcp.Server.Sql;
-using Dcp.Server.Statements;
-using Dcp.Server.Web.Export;
+using Dcp.Server.Web.Exporters;
 
 namespace Dcp.Server.Web.Otlp;
 
@@ -23,34 +23,40 @@ internal static class OtlpSpans
         DcpConfig config,
         IEnumerable<KeyValuePair<string, string>> resource,
         string version
-    ) => OtlpMessage.Write(spans.SelectMany(span => Of(span, config)), resource, version);
+    ) => OtlpMessage.Write(spans.SelectMany(span => Encode(span, config)), resource, version);
 
     /// <summary>The call, and within it the wait for a server, if there was one.</summary>
-    private static IEnumerable<ProtobufWriter> Of(StatementSpan span, DcpConfig config)
+    private static IEnumerable<ProtobufWriter> Encode(StatementSpan span, DcpConfig config)
     {
         Span<byte> trace = stackalloc byte[16];
-        if (span.Parent.IsKnown)
-            BinaryPrimitives.WriteUInt128BigEndian(trace, span.Parent.Trace);
+        if (span.Parent.IsPresent)
+            BinaryPrimitives.WriteUInt128BigEndian(trace, span.Parent.TraceId);
         else
             Random.Shared.NextBytes(trace);
         var id = NewId();
-        var start = span.End - span.Waited - span.InDatabase - span.Sending;
-        var title = StatementTitle.Of(span.Shape.Bytes);
-        var call = Begin(trace, id, span.Parent.Span, title.Command.Length > 0 ? $"{title}" : "postgresql", KindClient);
+        var start = span.End - span.WaitTime - span.DatabaseTime - span.SendTime;
+        var title = StatementTitle.Parse(span.Fingerprint.Bytes);
+        var call = BeginSpan(
+            trace,
+            id,
+            span.Parent.SpanId,
+            title.Command.Length > 0 ? $"{title}" : "postgresql",
+            KindClient
+        );
         AddTimes(call, start, span.End);
         foreach (var attribute in Attributes(span, title, config))
-            call.Message(9, attribute);
+            call.WriteMessage(9, attribute);
         if (span.Error is not null)
         {
             ProtobufWriter status = new();
-            status.Unsigned(3, StatusError);
-            call.Message(15, status);
+            status.WriteUInt64(3, StatusError);
+            call.WriteMessage(15, status);
         }
 
-        if (span.Waited <= TimeSpan.Zero)
+        if (span.WaitTime <= TimeSpan.Zero)
             return [call];
-        var wait = Begin(trace, NewId(), id, "wait for a server", KindInternal);
-        AddTimes(wait, start, start + span.Waited);
+        var wait = BeginSpan(trace, NewId(), id, "wait for a server", KindInternal);
+        AddTimes(wait, start, start + span.WaitTime);
         return [call, wait];
     }
 
@@ -60,7 +66,7 @@ internal static class OtlpSpans
         // The database's own name, as in the spans of other clients. The name of the pool has the entry's.
         var entry = span.Owner.Database;
         yield return OtlpMessage.KeyValue("db.namespace", config.FindDatabase(entry)?.DbName ?? entry);
-        yield return OtlpMessage.KeyValue("db.query.text", span.Shape.Text);
+        yield return OtlpMessage.KeyValue("db.query.text", span.Fingerprint.Text);
         if (title.Command.Length > 0)
         {
             yield return OtlpMessage.KeyValue("db.operation.name", title.Command);
@@ -72,8 +78,8 @@ internal static class OtlpSpans
         if (span.Port > 0)
             yield return OtlpMessage.KeyValue("server.port", span.Port);
         yield return OtlpMessage.KeyValue("db.response.returned_rows", span.Rows);
-        if (span.Sending > TimeSpan.Zero)
-            yield return OtlpMessage.KeyValue("dcp.send.duration", span.Sending.TotalSeconds);
+        if (span.SendTime > TimeSpan.Zero)
+            yield return OtlpMessage.KeyValue("dcp.send.duration", span.SendTime.TotalSeconds);
         if (span.Error is not { } error)
             yield break;
         yield return OtlpMessage.KeyValue("error.type", error.Length > 0 ? error : "_OTHER");
@@ -82,25 +88,25 @@ internal static class OtlpSpans
     }
 
     /// <param name="parent">0 for none.</param>
-    private static ProtobufWriter Begin(ReadOnlySpan<byte> trace, ulong id, ulong parent, string name, ulong kind)
+    private static ProtobufWriter BeginSpan(ReadOnlySpan<byte> trace, ulong id, ulong parent, string name, ulong kind)
     {
         Span<byte> bytes = stackalloc byte[8];
         ProtobufWriter span = new();
-        span.Bytes(1, trace);
+        span.WriteBytes(1, trace);
         BinaryPrimitives.WriteUInt64BigEndian(bytes, id);
-        span.Bytes(2, bytes);
+        span.WriteBytes(2, bytes);
         BinaryPrimitives.WriteUInt64BigEndian(bytes, parent);
         if (parent != 0)
-            span.Bytes(4, bytes);
-        span.Text(5, name);
-        span.Unsigned(6, kind);
+            span.WriteBytes(4, bytes);
+        span.WriteString(5, name);
+        span.WriteUInt64(6, kind);
         return span;
     }
 
     private static void AddTimes(ProtobufWriter span, DateTimeOffset start, DateTimeOffset end)
     {
-        span.Fixed(7, OtlpMessage.Nanoseconds(start));
-        span.Fixed(8, OtlpMessage.Nanoseconds(end));
+        span.WriteFixed64(7, OtlpMessage.Nanoseconds(start));
+        span.WriteFixed64(8, OtlpMessage.Nanoseconds(end));
     }
 
     private static ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);

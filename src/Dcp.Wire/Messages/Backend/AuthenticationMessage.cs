@@ -8,7 +8,7 @@ public readonly ref struct AuthenticationMessage
     public AuthenticationKind Kind { get; private init; }
 
     /// <summary>
-    /// The salt for md5 (4 bytes), the mechanism's message for SASL and GSS, the list of <see cref="Mechanisms"/>;
+    /// The salt for md5 (4 bytes), the mechanism's message for SASL and GSS, the list of <see cref="GetMechanisms"/>;
     /// otherwise empty.
     /// </summary>
     public ReadOnlySpan<byte> Data { get; private init; }
@@ -18,23 +18,23 @@ public readonly ref struct AuthenticationMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryInt32(out var kind) || !HasForm((AuthenticationKind)kind, reader.Rest))
+        if (!reader.TryReadInt32(out var kind) || !IsWellFormed((AuthenticationKind)kind, reader.Rest))
             return false;
         message = new() { Kind = (AuthenticationKind)kind, Data = reader.Rest };
         return true;
     }
 
     /// <summary>The offered SASL mechanisms, best first; empty for another kind.</summary>
-    public IReadOnlyList<string> Mechanisms()
+    public IReadOnlyList<string> GetMechanisms()
     {
         List<string> list = [];
         WireReader reader = new(Kind == AuthenticationKind.Sasl ? Data : default);
-        while (reader.TryText(out var name) && !name.IsEmpty)
+        while (reader.TryReadCString(out var name) && !name.IsEmpty)
             list.Add(Encoding.UTF8.GetString(name));
         return list;
     }
 
-    private static bool HasForm(AuthenticationKind kind, ReadOnlySpan<byte> data) =>
+    private static bool IsWellFormed(AuthenticationKind kind, ReadOnlySpan<byte> data) =>
         kind switch
         {
             AuthenticationKind.Ok or AuthenticationKind.CleartextPassword or AuthenticationKind.KerberosV5 =>
@@ -48,7 +48,7 @@ public readonly ref struct AuthenticationMessage
     private static bool IsList(ReadOnlySpan<byte> data)
     {
         WireReader reader = new(data);
-        while (reader.TryText(out var name))
+        while (reader.TryReadCString(out var name))
         {
             if (name.IsEmpty)
                 return reader.AtEnd;

@@ -12,7 +12,7 @@ public readonly ref struct BackendKeyDataMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryInt32(out var processId))
+        if (!reader.TryReadInt32(out var processId))
             return false;
         if (reader.Rest.Length is < BackendMessages.MinKeyLength or > BackendMessages.MaxKeyLength)
             return false;

@@ -23,12 +23,12 @@ public static partial class BackendMessages
     {
         var size = 5;
         foreach (var mechanism in mechanisms)
-            size += MessageWriter.Size(mechanism);
+            size += MessageWriter.GetSize(mechanism);
         MessageWriter writer = new(output, BackendCode.Authentication, size);
-        writer.Int32((int)AuthenticationKind.Sasl);
+        writer.WriteInt32((int)AuthenticationKind.Sasl);
         foreach (var mechanism in mechanisms)
-            writer.Text(mechanism);
-        writer.Byte(0);
+            writer.WriteCString(mechanism);
+        writer.WriteByte(0);
         writer.End();
     }
 
@@ -42,8 +42,8 @@ public static partial class BackendMessages
     public static void WriteAuthentication(IBufferWriter<byte> output, AuthenticationKind kind, ReadOnlySpan<byte> data)
     {
         MessageWriter writer = new(output, BackendCode.Authentication, checked(4 + data.Length));
-        writer.Int32((int)kind);
-        writer.Bytes(data);
+        writer.WriteInt32((int)kind);
+        writer.WriteBytes(data);
         writer.End();
     }
 }

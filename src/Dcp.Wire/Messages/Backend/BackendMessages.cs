@@ -17,10 +17,10 @@ public static partial class BackendMessages
         MessageWriter writer = new(
             output,
             BackendCode.ParameterStatus,
-            MessageWriter.Size(name) + MessageWriter.Size(value)
+            MessageWriter.GetSize(name) + MessageWriter.GetSize(value)
         );
-        writer.Text(name);
-        writer.Text(value);
+        writer.WriteCString(name);
+        writer.WriteCString(value);
         writer.End();
     }
 
@@ -31,8 +31,8 @@ public static partial class BackendMessages
     )
     {
         MessageWriter writer = new(output, BackendCode.ParameterStatus, name.Length + value.Length + 2);
-        writer.Text(name);
-        writer.Text(value);
+        writer.WriteCString(name);
+        writer.WriteCString(value);
         writer.End();
     }
 
@@ -41,15 +41,15 @@ public static partial class BackendMessages
         if (key.Length is < MinKeyLength or > MaxKeyLength)
             throw new ArgumentException("A cancel key has 4 to 256 bytes.", nameof(key));
         MessageWriter writer = new(output, BackendCode.BackendKeyData, 4 + key.Length);
-        writer.Int32(processId);
-        writer.Bytes(key);
+        writer.WriteInt32(processId);
+        writer.WriteBytes(key);
         writer.End();
     }
 
     public static void WriteReadyForQuery(IBufferWriter<byte> output, TransactionStatus status)
     {
         MessageWriter writer = new(output, BackendCode.ReadyForQuery, 1);
-        writer.Byte((byte)status);
+        writer.WriteByte((byte)status);
         writer.End();
     }
 
@@ -65,7 +65,7 @@ public static partial class BackendMessages
     public static void WriteCommandComplete(IBufferWriter<byte> output, ReadOnlySpan<byte> tag)
     {
         MessageWriter writer = new(output, BackendCode.CommandComplete, tag.Length + 1);
-        writer.Text(tag);
+        writer.WriteCString(tag);
         writer.End();
     }
 
@@ -92,19 +92,19 @@ public static partial class BackendMessages
     {
         var size = 8;
         foreach (var option in options)
-            size += MessageWriter.Size(option);
+            size += MessageWriter.GetSize(option);
         MessageWriter writer = new(output, BackendCode.NegotiateProtocolVersion, size);
-        writer.Int32(version);
-        writer.Int32(options.Length);
+        writer.WriteInt32(version);
+        writer.WriteInt32(options.Length);
         foreach (var option in options)
-            writer.Text(option);
+            writer.WriteCString(option);
         writer.End();
     }
 
     private static void WriteText(IBufferWriter<byte> output, BackendCode type, string text)
     {
-        MessageWriter writer = new(output, type, MessageWriter.Size(text));
-        writer.Text(text);
+        MessageWriter writer = new(output, type, MessageWriter.GetSize(text));
+        writer.WriteCString(text);
         writer.End();
     }
 }

@@ -9,7 +9,7 @@ public readonly ref struct CommandCompleteMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var tag) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var tag) || !reader.AtEnd)
             return false;
         message = new() { Tag = tag };
         return true;

@@ -8,7 +8,7 @@ public readonly ref struct DataRowMessage
     public WireValues Values { get; private init; }
 
     /// <summary>The values as text; null for NULL.</summary>
-    public string?[] ToTexts()
+    public string?[] ToStrings()
     {
         var texts = new string?[Values.Count];
         var i = 0;
@@ -21,7 +21,7 @@ public readonly ref struct DataRowMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryValues(out var values) || !reader.AtEnd)
+        if (!reader.TryReadValues(out var values) || !reader.AtEnd)
             return false;
         message = new() { Values = values };
         return true;

@@ -14,7 +14,7 @@ public sealed record NegotiateProtocolVersionMessage(int RawVersion, IReadOnlyLi
     {
         message = null;
         WireReader reader = new(body);
-        if (!reader.TryInt32(out var version) || !reader.TryInt32(out var count) || count < 0)
+        if (!reader.TryReadInt32(out var version) || !reader.TryReadInt32(out var count) || count < 0)
             return false;
         // Each option has at least one byte, so the count cannot be larger than the rest.
         if (count > reader.Rest.Length)
@@ -22,7 +22,7 @@ public sealed record NegotiateProtocolVersionMessage(int RawVersion, IReadOnlyLi
         List<string> options = [];
         for (var i = 0; i < count; i++)
         {
-            if (!reader.TryText(out var option))
+            if (!reader.TryReadCString(out var option))
                 return false;
             options.Add(Encoding.UTF8.GetString(option));
         }

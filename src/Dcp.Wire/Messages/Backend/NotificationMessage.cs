@@ -13,9 +13,9 @@ public readonly ref struct NotificationMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryInt32(out var processId) || !reader.TryText(out var channel))
+        if (!reader.TryReadInt32(out var processId) || !reader.TryReadCString(out var channel))
             return false;
-        if (!reader.TryText(out var payload) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var payload) || !reader.AtEnd)
             return false;
         message = new()
         {

@@ -11,7 +11,7 @@ public readonly ref struct ParameterStatusMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var name) || !reader.TryText(out var value) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var name) || !reader.TryReadCString(out var value) || !reader.AtEnd)
             return false;
         message = new() { Name = name, Value = value };
         return true;

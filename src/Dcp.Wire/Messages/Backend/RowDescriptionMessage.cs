@@ -19,12 +19,12 @@ public readonly ref struct RowDescriptionMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryCount(out var count))
+        if (!reader.TryReadCount(out var count))
             return false;
         var raw = reader.Rest;
         for (var i = 0; i < count; i++)
         {
-            if (!reader.TryText(out _) || !reader.TryBytes(18, out _))
+            if (!reader.TryReadCString(out _) || !reader.TryReadBytes(18, out _))
                 return false;
         }
         if (!reader.AtEnd)
@@ -49,11 +49,15 @@ public readonly ref struct RowDescriptionMessage
 
         public bool MoveNext()
         {
-            if (!_reader.TryText(out var name) || !_reader.TryInt32(out var table) || !_reader.TryInt16(out var column))
+            if (
+                !_reader.TryReadCString(out var name)
+                || !_reader.TryReadInt32(out var table)
+                || !_reader.TryReadInt16(out var column)
+            )
                 return false;
-            if (!_reader.TryInt32(out var type) || !_reader.TryInt16(out var size))
+            if (!_reader.TryReadInt32(out var type) || !_reader.TryReadInt16(out var size))
                 return false;
-            if (!_reader.TryInt32(out var modifier) || !_reader.TryInt16(out var format))
+            if (!_reader.TryReadInt32(out var modifier) || !_reader.TryReadInt16(out var format))
                 return false;
             Current = new(Encoding.UTF8.GetString(name), type, size, modifier, format, table, column);
             return true;

@@ -24,12 +24,12 @@ public readonly ref struct BindMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var portal) || !reader.TryText(out var statement))
+        if (!reader.TryReadCString(out var portal) || !reader.TryReadCString(out var statement))
             return false;
         var afterNames = reader.Rest;
-        if (!reader.TryFormats(out var formats) || !reader.TryValues(out var values))
+        if (!reader.TryReadFormats(out var formats) || !reader.TryReadValues(out var values))
             return false;
-        if (!reader.TryFormats(out var results) || !reader.AtEnd)
+        if (!reader.TryReadFormats(out var results) || !reader.AtEnd)
             return false;
         if (formats.Count > 1 && formats.Count != values.Count)
             return false;

@@ -14,13 +14,13 @@ public static partial class FrontendMessages
         MessageWriter writer = new(
             output,
             FrontendCode.Parse,
-            checked(MessageWriter.Size(statement) + MessageWriter.Size(sql) + 2 + (4 * parameterTypes.Length))
+            checked(MessageWriter.GetSize(statement) + MessageWriter.GetSize(sql) + 2 + (4 * parameterTypes.Length))
         );
-        writer.Text(statement);
-        writer.Text(sql);
-        writer.Int16(parameterTypes.Length);
+        writer.WriteCString(statement);
+        writer.WriteCString(sql);
+        writer.WriteInt16(parameterTypes.Length);
         foreach (var type in parameterTypes)
-            writer.Int32(type);
+            writer.WriteInt32(type);
         writer.End();
     }
 
@@ -35,8 +35,8 @@ public static partial class FrontendMessages
     )
     {
         MessageWriter writer = new(output, FrontendCode.Parse, checked(statement.Length + 1 + afterName.Length));
-        writer.Text(statement);
-        writer.Bytes(afterName);
+        writer.WriteCString(statement);
+        writer.WriteBytes(afterName);
         writer.End();
     }
 
@@ -49,21 +49,21 @@ public static partial class FrontendMessages
         ReadOnlySpan<short> resultFormats
     )
     {
-        var names = MessageWriter.Size(portal) + MessageWriter.Size(statement);
+        var names = MessageWriter.GetSize(portal) + MessageWriter.GetSize(statement);
         var size = checked(
-            names + 6 + (2 * parameterFormats.Length) + ValueList.Size(parameters) + (2 * resultFormats.Length)
+            names + 6 + (2 * parameterFormats.Length) + ValueList.GetSize(parameters) + (2 * resultFormats.Length)
         );
         MessageWriter writer = new(output, FrontendCode.Bind, size);
-        writer.Text(portal);
-        writer.Text(statement);
-        writer.Int16(parameterFormats.Length);
+        writer.WriteCString(portal);
+        writer.WriteCString(statement);
+        writer.WriteInt16(parameterFormats.Length);
         foreach (var format in parameterFormats)
-            writer.Int16(format);
-        writer.Int16(parameters.Length);
+            writer.WriteInt16(format);
+        writer.WriteInt16(parameters.Length);
         ValueList.Write(ref writer, parameters);
-        writer.Int16(resultFormats.Length);
+        writer.WriteInt16(resultFormats.Length);
         foreach (var format in resultFormats)
-            writer.Int16(format);
+            writer.WriteInt16(format);
         writer.End();
     }
 
@@ -82,9 +82,9 @@ public static partial class FrontendMessages
             FrontendCode.Bind,
             checked(portal.Length + statement.Length + 2 + afterNames.Length)
         );
-        writer.Text(portal);
-        writer.Text(statement);
-        writer.Bytes(afterNames);
+        writer.WriteCString(portal);
+        writer.WriteCString(statement);
+        writer.WriteBytes(afterNames);
         writer.End();
     }
 
@@ -98,8 +98,8 @@ public static partial class FrontendMessages
     public static void WriteExecute(IBufferWriter<byte> output, ReadOnlySpan<byte> portal, int maxRows = 0)
     {
         MessageWriter writer = new(output, FrontendCode.Execute, portal.Length + 5);
-        writer.Text(portal);
-        writer.Int32(maxRows);
+        writer.WriteCString(portal);
+        writer.WriteInt32(maxRows);
         writer.End();
     }
 
@@ -115,8 +115,8 @@ public static partial class FrontendMessages
     )
     {
         MessageWriter writer = new(output, type, name.Length + 2);
-        writer.Byte((byte)kind);
-        writer.Text(name);
+        writer.WriteByte((byte)kind);
+        writer.WriteCString(name);
         writer.End();
     }
 }

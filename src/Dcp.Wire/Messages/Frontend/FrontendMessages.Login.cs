@@ -19,16 +19,16 @@ public static partial class FrontendMessages
             // An empty name would end the packet.
             if (name.Length == 0)
                 throw new ArgumentException("A startup parameter needs a name.", nameof(parameters));
-            size = checked(size + MessageWriter.Size(name) + MessageWriter.Size(value));
+            size = checked(size + MessageWriter.GetSize(name) + MessageWriter.GetSize(value));
         }
         MessageWriter writer = new(output, size);
-        writer.Int32(version);
+        writer.WriteInt32(version);
         foreach (var (name, value) in list)
         {
-            writer.Text(name);
-            writer.Text(value);
+            writer.WriteCString(name);
+            writer.WriteCString(value);
         }
-        writer.Byte(0);
+        writer.WriteByte(0);
         writer.End();
     }
 
@@ -43,13 +43,13 @@ public static partial class FrontendMessages
         if (key.Length is < BackendMessages.MinKeyLength or > BackendMessages.MaxKeyLength)
             throw new ArgumentException("A cancel key has 4 to 256 bytes.", nameof(key));
         MessageWriter writer = new(output, 8 + key.Length);
-        writer.Int32(StartupCode.CancelRequest);
-        writer.Int32(processId);
-        writer.Bytes(key);
+        writer.WriteInt32(StartupCode.CancelRequest);
+        writer.WriteInt32(processId);
+        writer.WriteBytes(key);
         writer.End();
     }
 
-    /// <param name="password">Clear text, or the answer to md5 (<c>md5</c> and 32 hex digits).</param>
+    /// <param name="password">Clear text, or the response to md5 (<c>md5</c> and 32 hex digits).</param>
     public static void WritePassword(IBufferWriter<byte> output, string password) =>
         WriteText(output, FrontendCode.Password, password);
 
@@ -60,9 +60,9 @@ public static partial class FrontendMessages
         MessageWriter writer = new(
             output,
             FrontendCode.Password,
-            MessageWriter.Size(mechanism) + ValueList.Size(values)
+            MessageWriter.GetSize(mechanism) + ValueList.GetSize(values)
         );
-        writer.Text(mechanism);
+        writer.WriteCString(mechanism);
         ValueList.Write(ref writer, values);
         writer.End();
     }
@@ -70,14 +70,14 @@ public static partial class FrontendMessages
     public static void WriteSaslResponse(IBufferWriter<byte> output, ReadOnlySpan<byte> data)
     {
         MessageWriter writer = new(output, FrontendCode.Password, data.Length);
-        writer.Bytes(data);
+        writer.WriteBytes(data);
         writer.End();
     }
 
     private static void WriteRequest(IBufferWriter<byte> output, int code)
     {
         MessageWriter writer = new(output, 4);
-        writer.Int32(code);
+        writer.WriteInt32(code);
         writer.End();
     }
 }

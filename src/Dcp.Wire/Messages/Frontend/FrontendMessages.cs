@@ -13,7 +13,7 @@ public static partial class FrontendMessages
     public static void WriteQuery(IBufferWriter<byte> output, ReadOnlySpan<byte> sql)
     {
         MessageWriter writer = new(output, FrontendCode.Query, checked(sql.Length + 1));
-        writer.Text(sql);
+        writer.WriteCString(sql);
         writer.End();
     }
 
@@ -28,22 +28,22 @@ public static partial class FrontendMessages
         MessageWriter writer = new(
             output,
             FrontendCode.FunctionCall,
-            checked(10 + (2 * argumentFormats.Length) + ValueList.Size(arguments))
+            checked(10 + (2 * argumentFormats.Length) + ValueList.GetSize(arguments))
         );
-        writer.Int32(functionOid);
-        writer.Int16(argumentFormats.Length);
+        writer.WriteInt32(functionOid);
+        writer.WriteInt16(argumentFormats.Length);
         foreach (var format in argumentFormats)
-            writer.Int16(format);
-        writer.Int16(arguments.Length);
+            writer.WriteInt16(format);
+        writer.WriteInt16(arguments.Length);
         ValueList.Write(ref writer, arguments);
-        writer.Int16(resultFormat);
+        writer.WriteInt16(resultFormat);
         writer.End();
     }
 
     public static void WriteCopyData(IBufferWriter<byte> output, ReadOnlySpan<byte> data)
     {
         MessageWriter writer = new(output, FrontendCode.CopyData, data.Length);
-        writer.Bytes(data);
+        writer.WriteBytes(data);
         writer.End();
     }
 
@@ -59,8 +59,8 @@ public static partial class FrontendMessages
 
     private static void WriteText(IBufferWriter<byte> output, FrontendCode type, string text)
     {
-        MessageWriter writer = new(output, type, MessageWriter.Size(text));
-        writer.Text(text);
+        MessageWriter writer = new(output, type, MessageWriter.GetSize(text));
+        writer.WriteCString(text);
         writer.End();
     }
 }

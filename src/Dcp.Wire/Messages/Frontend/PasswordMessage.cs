@@ -1,6 +1,6 @@
 namespace Dcp.Wire;
 
-/// <summary>PasswordMessage: clear text, or the answer to md5.</summary>
+/// <summary>PasswordMessage: clear text, or the response to md5.</summary>
 public readonly ref struct PasswordMessage
 {
     public ReadOnlySpan<byte> Password { get; private init; }
@@ -9,7 +9,7 @@ public readonly ref struct PasswordMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var password) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var password) || !reader.AtEnd)
             return false;
         message = new() { Password = password };
         return true;

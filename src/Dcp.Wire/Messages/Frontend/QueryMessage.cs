@@ -9,7 +9,7 @@ public readonly ref struct QueryMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var sql) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var sql) || !reader.AtEnd)
             return false;
         message = new() { Sql = sql };
         return true;

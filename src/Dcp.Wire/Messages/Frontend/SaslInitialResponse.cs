@@ -12,7 +12,7 @@ public readonly ref struct SaslInitialResponse
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var mechanism) || !reader.TryValue(out var data) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var mechanism) || !reader.TryReadValue(out var data) || !reader.AtEnd)
             return false;
         message = new() { Mechanism = mechanism, Data = data };
         return true;

@@ -22,8 +22,8 @@ public sealed record StartupPacket
     public ReadOnlyMemory<byte> CancelKey { get; private init; }
 
     /// <summary>
-    /// The answer must begin with NegotiateProtocolVersion, if <paramref name="newest"/> is the newest supported minor
-    /// version and no <c>_pq_.</c> option is supported.
+    /// The response must begin with NegotiateProtocolVersion, if <paramref name="newest"/> is the newest supported
+    /// minor version and no <c>_pq_.</c> option is supported.
     /// </summary>
     public bool NeedsNegotiation(int newest) => Version > newest || Parameters.ProtocolOptions.Count > 0;
 
@@ -33,7 +33,7 @@ public sealed record StartupPacket
     {
         packet = null;
         WireReader reader = new(body);
-        if (!reader.TryInt32(out var code))
+        if (!reader.TryReadInt32(out var code))
             return StartupError.BadLength;
         switch (code)
         {
@@ -43,7 +43,7 @@ public sealed record StartupPacket
                 packet = new(code == StartupCode.SslRequest ? StartupKind.SslRequest : StartupKind.GssEncRequest);
                 return StartupError.None;
             case StartupCode.CancelRequest:
-                if (!reader.TryInt32(out var processId))
+                if (!reader.TryReadInt32(out var processId))
                     return StartupError.BadLength;
                 if (reader.Rest.Length is < BackendMessages.MinKeyLength or > BackendMessages.MaxKeyLength)
                     return StartupError.BadCancelKey;
@@ -64,11 +64,11 @@ public sealed record StartupPacket
         List<KeyValuePair<string, string>> list = [];
         while (true)
         {
-            if (!reader.TryText(out var name))
+            if (!reader.TryReadCString(out var name))
                 return StartupError.BadLayout;
             if (name.IsEmpty)
                 break;
-            if (!reader.TryText(out var value))
+            if (!reader.TryReadCString(out var value))
                 return StartupError.BadLayout;
             list.Add(new(Encoding.UTF8.GetString(name), Encoding.UTF8.GetString(value)));
         }

@@ -68,7 +68,7 @@ public sealed class StartupParameters : IReadOnlyList<KeyValuePair<string, strin
     public static bool IsProtocolOption(string name) => name.StartsWith(ProtocolOptionPrefix, StringComparison.Ordinal);
 
     /// <summary>Both names are those of the same parameter.</summary>
-    public static bool SameName(string left, string right) =>
+    public static bool IsSameName(string left, string right) =>
         IsReserved(left) || IsReserved(right) ? left == right : EqualsIgnoringAsciiCase(left, right);
 
     public bool TryGet(string name, [NotNullWhen(true)] out string? value)
@@ -86,7 +86,7 @@ public sealed class StartupParameters : IReadOnlyList<KeyValuePair<string, strin
     {
         for (var i = _list.Length - 1; i >= 0; i--)
         {
-            if (SameName(_list[i].Key, name))
+            if (IsSameName(_list[i].Key, name))
                 return _list[i].Value;
         }
         return null;

@@ -9,14 +9,14 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class ClusterHosts : IAsyncDisposable
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan s_stopLimit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// $1: the host's directory, $2: its address with the prefix. Corosync is started again when it dies, unless a file
     /// says no.
     /// </summary>
-    private const string Host = """
+    private const string HostScript = """
         set -eu
         own=$1 address=$2
         mount -n --make-rprivate /
@@ -96,11 +96,11 @@ public sealed class ClusterHosts : IAsyncDisposable
     }
 
     /// <summary>Command prefix that runs a command on the host.</summary>
-    public IReadOnlyList<string> Inside(int node) =>
+    public IReadOnlyList<string> GetCommandPrefix(int node) =>
         ["nsenter", "-t", _hosts[node - 1].Pid.ToString(CultureInfo.InvariantCulture), "-m", "-n", "-i", "-u"];
 
     public Task<ToolResult> RunAsync(int node, params string[] command) =>
-        Tool.RunAsync("nsenter", [.. Inside(node).Skip(1), .. command]);
+        Tool.RunAsync("nsenter", [.. GetCommandPrefix(node).Skip(1), .. command]);
 
     /// <summary>Takes the host off the network, or puts it back.</summary>
     public async Task SetLinkAsync(int node, bool up) =>
@@ -123,10 +123,13 @@ public sealed class ClusterHosts : IAsyncDisposable
     /// <summary>Kills corosync, and leaves it off.</summary>
     public async Task StopCorosyncAsync(int node)
     {
-        var own = _hosts[node - 1].Directory;
-        await File.WriteAllTextAsync(Path.Combine(own, "stopped"), "");
+        var hostDirectory = _hosts[node - 1].Directory;
+        await File.WriteAllTextAsync(Path.Combine(hostDirectory, "stopped"), "");
         Signals.Send(
-            int.Parse(await File.ReadAllTextAsync(Path.Combine(own, "corosync.pid")), CultureInfo.InvariantCulture),
+            int.Parse(
+                await File.ReadAllTextAsync(Path.Combine(hostDirectory, "corosync.pid")),
+                CultureInfo.InvariantCulture
+            ),
             Signals.Kill
         );
     }
@@ -152,26 +155,41 @@ public sealed class ClusterHosts : IAsyncDisposable
             directory ?? GuardedProcess.CreateDirectory("dcp-test-host-"),
             null,
             "TERM",
-            s_stopLimit,
+            s_stopTimeout,
             command
         );
 
     private async Task AddAsync(int node, int count)
     {
-        var own = GuardedProcess.CreateDirectory("dcp-test-host-");
-        Directory.CreateDirectory(Path.Combine(own, "etc"));
-        await File.WriteAllTextAsync(Path.Combine(own, "etc", "corosync.conf"), Configuration(count, own));
+        var hostDirectory = GuardedProcess.CreateDirectory("dcp-test-host-");
+        Directory.CreateDirectory(Path.Combine(hostDirectory, "etc"));
+        await File.WriteAllTextAsync(
+            Path.Combine(hostDirectory, "etc", "corosync.conf"),
+            FormatCorosyncConfig(count, hostDirectory)
+        );
         var host = await StartAsync(
-            ["unshare", "--mount", "--net", "--ipc", "--uts", "bash", "-c", Host, "host", own, $"{Address(node)}/24"],
-            own
+            [
+                "unshare",
+                "--mount",
+                "--net",
+                "--ipc",
+                "--uts",
+                "bash",
+                "-c",
+                HostScript,
+                "host",
+                hostDirectory,
+                $"{Address(node)}/24",
+            ],
+            hostDirectory
         );
         _hosts.Add(host);
         var pid = host.Pid.ToString(CultureInfo.InvariantCulture);
         var bridge = _switch.Pid.ToString(CultureInfo.InvariantCulture);
-        using CancellationTokenSource limit = new(s_limit);
+        using CancellationTokenSource limit = new(s_timeout);
 
         // The process may not be in its namespace yet: the link would go to the machine's own.
-        while (Namespace(pid) == Namespace("self"))
+        while (GetNetworkNamespace(pid) == GetNetworkNamespace("self"))
             await Task.Delay(10, limit.Token);
         while ((await Tool.RunAsync("nsenter", ["-t", bridge, "-n", "ip", "link", "show", "br0"])).ExitCode != 0)
             await Task.Delay(10, limit.Token);
@@ -201,12 +219,12 @@ public sealed class ClusterHosts : IAsyncDisposable
         ).EnsureSuccess();
     }
 
-    private static string Namespace(string pid) =>
+    private static string GetNetworkNamespace(string pid) =>
         File.ResolveLinkTarget($"/proc/{pid}/ns/net", returnFinalTarget: false)?.Name ?? "";
 
     private async Task WaitForCorosyncAsync(int node)
     {
-        using CancellationTokenSource limit = new(s_limit);
+        using CancellationTokenSource limit = new(s_timeout);
         while ((await RunAsync(node, "corosync-cfgtool", "-s")).ExitCode != 0)
         {
             var output = Path.Combine(_hosts[node - 1].Directory, "corosync.out");
@@ -218,7 +236,7 @@ public sealed class ClusterHosts : IAsyncDisposable
         }
     }
 
-    private static string Configuration(int count, string own)
+    private static string FormatCorosyncConfig(int count, string hostDirectory)
     {
         var nodes = string.Concat(
             Enumerable
@@ -255,7 +273,7 @@ public sealed class ClusterHosts : IAsyncDisposable
             {{nodes}}}
             logging {
                 to_logfile: yes
-                logfile: {{own}}/corosync.log
+                logfile: {{hostDirectory}}/corosync.log
                 to_syslog: no
             }
 

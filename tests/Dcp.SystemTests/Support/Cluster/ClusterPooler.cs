@@ -12,7 +12,7 @@ public sealed class ClusterPooler : IAsyncDisposable
 {
     private const int Port = 6432;
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     private readonly GuardedProcess _process;
     private readonly string _name;
@@ -42,7 +42,7 @@ public sealed class ClusterPooler : IAsyncDisposable
     )
     {
         var directory = GuardedProcess.CreateDirectory("dcp-test-node-");
-        config.More = section;
+        config.ExtraSections = section;
         await config.WriteAsync(directory, Port);
         string[] serve = [program ?? await DcpBinary.PathAsync(), "serve", Path.Combine(directory, "pooler.ini")];
         var process = await GuardedProcess.StartAsync(
@@ -50,10 +50,10 @@ public sealed class ClusterPooler : IAsyncDisposable
             null,
             "TERM",
             TimeSpan.FromSeconds(10),
-            [.. hosts?.Inside(node) ?? [], .. serve]
+            [.. hosts?.GetCommandPrefix(node) ?? [], .. serve]
         );
         ClusterPooler pooler = new(process, $"ha{node}");
-        using CancellationTokenSource limit = new(s_limit);
+        using CancellationTokenSource limit = new(s_timeout);
         while (!File.Exists(Path.Combine(directory, ".s.PGSQL.6432")))
         {
             Assert.False(limit.IsCancellationRequested || process.HasExited, $"{pooler._name} does not start");
@@ -66,7 +66,7 @@ public sealed class ClusterPooler : IAsyncDisposable
     /// <summary>Writes the file again, for a following RELOAD.</summary>
     public Task RewriteAsync(PoolerConfig config, string section)
     {
-        config.More = section;
+        config.ExtraSections = section;
         return config.WriteAsync(Directory, Port);
     }
 
@@ -91,18 +91,18 @@ public sealed class ClusterPooler : IAsyncDisposable
 
     /// <summary>Runs a console command. Rows are lines, and columns are separated by <c>|</c>.</summary>
     public Task<ToolResult> ConsoleAsync(string command) =>
-        PoolerConsole.AskAsync(new UnixDomainSocketEndPoint($"{Directory}/.s.PGSQL.{Port}"), command);
+        PoolerConsole.QueryAsync(new UnixDomainSocketEndPoint($"{Directory}/.s.PGSQL.{Port}"), command);
 
-    /// <summary>Waits until the console's answer satisfies the condition; a failure has the last answer.</summary>
-    public async Task WaitForAsync(string command, Predicate<string> isSo)
+    /// <summary>Waits until the console's answer satisfies the condition; a failure has the last response.</summary>
+    public async Task WaitForAsync(string command, Predicate<string> condition)
     {
-        using CancellationTokenSource limit = new(s_limit);
+        using CancellationTokenSource limit = new(s_timeout);
         while (true)
         {
-            var said = await ConsoleAsync(command);
-            if (isSo(said.Output))
+            var output = await ConsoleAsync(command);
+            if (condition(output.Output))
                 return;
-            Assert.False(limit.IsCancellationRequested, $"{_name}, {command}: {said.Output}{said.Error}\n{Log}");
+            Assert.False(limit.IsCancellationRequested, $"{_name}, {command}: {output.Output}{output.Error}\n{Log}");
             await Task.Delay(50, CancellationToken.None);
         }
     }
@@ -110,7 +110,7 @@ public sealed class ClusterPooler : IAsyncDisposable
     /// <summary>Waits until the log holds the text.</summary>
     public async Task WaitForLogAsync(string text)
     {
-        using CancellationTokenSource limit = new(s_limit);
+        using CancellationTokenSource limit = new(s_timeout);
         while (!Log.Contains(text, StringComparison.Ordinal))
         {
             Assert.False(limit.IsCancellationRequested, $"{_name} has not logged '{text}':\n{Log}");

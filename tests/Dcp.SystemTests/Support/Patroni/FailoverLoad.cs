@@ -16,10 +16,10 @@ public sealed class FailoverLoad : IAsyncDisposable
 
     private readonly PoolerProcess _pooler;
 
-    /// <summary>An answer may be on its way for so long.</summary>
-    private static readonly TimeSpan s_underWay = TimeSpan.FromSeconds(5);
+    /// <summary>A response may be on its way for so long.</summary>
+    private static readonly TimeSpan s_maxInFlight = TimeSpan.FromSeconds(5);
 
-    /// <summary>Rows, and when their writers heard that they are written.</summary>
+    /// <summary>Rows, and when their writers got the acknowledgement.</summary>
     private readonly ConcurrentDictionary<long, TimeSpan> _acknowledged = new();
     private readonly ConcurrentBag<TimeSpan> _written = [];
     private readonly ConcurrentBag<TimeSpan> _read = [];
@@ -27,11 +27,11 @@ public sealed class FailoverLoad : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly List<Task> _clients = [];
-    private TimeSpan _struckAt;
+    private TimeSpan _faultAt;
     private long _next;
     private int _failedWrites;
     private int _failedReads;
-    private double _stalest;
+    private double _maxStaleness;
 
     private FailoverLoad(PoolerProcess pooler) => _pooler = pooler;
 
@@ -45,20 +45,20 @@ public sealed class FailoverLoad : IAsyncDisposable
         FailoverLoad load = new(pooler);
         load._clients.AddRange(Enumerable.Range(0, Writers).Select(_ => load.RunAsync("app", load.WriteAsync, 1000)));
         load._clients.AddRange(Enumerable.Range(0, Readers).Select(_ => load.RunAsync("app_ro", load.ReadAsync, 500)));
-        await PatroniCluster.UntilAsync("all clients work", () =>
+        await PatroniCluster.WaitUntilAsync("all clients work", () =>
             Task.FromResult(load._written.Count >= Writers && load._read.Count >= Readers)
         );
         return load;
     }
 
     /// <summary>The fault is there.</summary>
-    internal void Struck() => _struckAt = _clock.Elapsed;
+    internal void RecordFault() => _faultAt = _clock.Elapsed;
 
     /// <summary>Waits until writes are acknowledged again that begin now.</summary>
-    internal async Task UntilWritesAsync()
+    internal async Task WaitForWritesAsync()
     {
         var before = _written.Count;
-        await PatroniCluster.UntilAsync(
+        await PatroniCluster.WaitUntilAsync(
             "clients write",
             () => Task.FromResult(_written.Count >= before + (2 * Writers)),
             () => $"{string.Join('\n', _errors)}\n{_pooler.Log}"
@@ -66,25 +66,25 @@ public sealed class FailoverLoad : IAsyncDisposable
     }
 
     /// <summary>Ends the load, and compares the acknowledged rows with those on the primary.</summary>
-    internal async Task<FailoverFigures> FinishAsync(PatroniHost primary)
+    internal async Task<FailoverStats> FinishAsync(PatroniHost primary)
     {
         await _stop.CancelAsync();
         await Task.WhenAll(_clients);
-        HashSet<long> there = [];
+        HashSet<long> storedRows = [];
         await using var connection = await primary.ConnectAsync("app");
         await using NpgsqlCommand command = new("select id from w", connection);
         await using var reader = await command.ExecuteReaderAsync();
         while (await reader.ReadAsync())
-            there.Add(reader.GetInt64(0));
-        return new FailoverFigures(
-            LongestGap(_written),
+            storedRows.Add(reader.GetInt64(0));
+        return new FailoverStats(
+            GetMaxGap(_written),
             _failedWrites,
             _acknowledged.Count,
-            _acknowledged.Count(row => !there.Contains(row.Key) && row.Value > _struckAt + s_underWay),
-            _acknowledged.Count(row => !there.Contains(row.Key) && row.Value <= _struckAt + s_underWay),
-            LongestGap(_read),
+            _acknowledged.Count(row => !storedRows.Contains(row.Key) && row.Value > _faultAt + s_maxInFlight),
+            _acknowledged.Count(row => !storedRows.Contains(row.Key) && row.Value <= _faultAt + s_maxInFlight),
+            GetMaxGap(_read),
             _failedReads,
-            _stalest,
+            _maxStaleness,
             string.Join(
                 "; ",
                 _errors.OrderByDescending(error => error.Value).Select(error => $"{error.Value} {error.Key}")
@@ -100,30 +100,30 @@ public sealed class FailoverLoad : IAsyncDisposable
     }
 
     /// <summary>One client, which connects again when its connection is lost.</summary>
-    private async Task RunAsync(string database, Func<NpgsqlConnection, Task<bool>> ask, int pause)
+    private async Task RunAsync(string database, Func<NpgsqlConnection, Task<bool>> operation, int pause)
     {
         NpgsqlConnection? connection = null;
         while (!_stop.IsCancellationRequested)
         {
-            var began = _clock.Elapsed;
+            var startedAt = _clock.Elapsed;
             try
             {
                 connection ??= await _pooler.ConnectAsync(database, Users.Admin);
-                await ask(connection);
+                await operation(connection);
             }
             catch (Exception e)
                 when (e is NpgsqlException or TimeoutException or IOException or OperationCanceledException)
             {
                 if (!_stop.IsCancellationRequested)
-                    Failed(database, e);
+                    RecordFailure(database, e);
                 if (connection is not null)
                     await connection.DisposeAsync();
                 connection = null;
             }
 
-            var rest = TimeSpan.FromMilliseconds(pause) - (_clock.Elapsed - began);
-            if (rest > TimeSpan.Zero)
-                await Task.Delay(rest, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var remaining = TimeSpan.FromMilliseconds(pause) - (_clock.Elapsed - startedAt);
+            if (remaining > TimeSpan.Zero)
+                await Task.Delay(remaining, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         if (connection is not null)
@@ -148,11 +148,11 @@ public sealed class FailoverLoad : IAsyncDisposable
         var age = await command.ExecuteScalarAsync(CancellationToken.None) as double? ?? 0;
         _read.Add(_clock.Elapsed);
         lock (_read)
-            _stalest = Math.Max(_stalest, age);
+            _maxStaleness = Math.Max(_maxStaleness, age);
         return true;
     }
 
-    private void Failed(string database, Exception error)
+    private void RecordFailure(string database, Exception error)
     {
         if (database == "app")
             Interlocked.Increment(ref _failedWrites);
@@ -161,7 +161,7 @@ public sealed class FailoverLoad : IAsyncDisposable
         _errors.AddOrUpdate($"{database}: {error.Message}", 1, (_, count) => count + 1);
     }
 
-    private static double LongestGap(ConcurrentBag<TimeSpan> times)
+    private static double GetMaxGap(ConcurrentBag<TimeSpan> times)
     {
         var sorted = times.Order().ToArray();
         return sorted.Zip(sorted.Skip(1), (one, next) => (next - one).TotalSeconds).DefaultIfEmpty().Max();
@@ -171,16 +171,16 @@ public sealed class FailoverLoad : IAsyncDisposable
 /// <summary>Effects of a fault on applications. Times in seconds.</summary>
 /// <param name="Lost">Rows that were acknowledged after the fault, and that the primary does not have.</param>
 /// <param name="Unsent">The same, acknowledged before it: the old primary had sent them to no standby yet.</param>
-/// <param name="Stalest">The age of the newest row, in the oldest answer that a reader got.</param>
-internal sealed record FailoverFigures(
-    double NoWrite,
+/// <param name="MaxStaleness">The age of the newest row, in the oldest answer that a reader got.</param>
+internal sealed record FailoverStats(
+    double WriteOutage,
     int FailedWrites,
     int Acknowledged,
     int Lost,
     int Unsent,
-    double NoRead,
+    double ReadOutage,
     int FailedReads,
-    double Stalest,
+    double MaxStaleness,
     string Errors
 )
 {
@@ -188,10 +188,10 @@ internal sealed record FailoverFigures(
     internal string Describe(string fault)
     {
         var culture = CultureInfo.InvariantCulture;
-        var writes = string.Create(culture, $"no write for {NoWrite:0.0} s | {FailedWrites} failed writes");
+        var writes = string.Create(culture, $"no write for {WriteOutage:0.0} s | {FailedWrites} failed writes");
         var rows = $"{Lost} of {Acknowledged} acknowledged rows lost, {Unsent} more of before the fault";
-        var reads = string.Create(culture, $"no read for {NoRead:0.0} s | {FailedReads} failed reads");
-        var age = string.Create(culture, $"stalest read {Stalest:0.0} s");
+        var reads = string.Create(culture, $"no read for {ReadOutage:0.0} s | {FailedReads} failed reads");
+        var age = string.Create(culture, $"stalest read {MaxStaleness:0.0} s");
         return $"| {fault.Replace('_', ' ')} | {writes} | {rows} | {reads} | {age} | {Errors} |";
     }
 }

@@ -12,7 +12,7 @@ namespace Dcp.SystemTests.Support.Patroni;
 public sealed class PatroniCluster : IAsyncDisposable
 {
     private static readonly string[] s_names = ["a", "b", "c"];
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(3);
 
     private readonly GuardedProcess _etcd;
 
@@ -41,7 +41,7 @@ public sealed class PatroniCluster : IAsyncDisposable
         var patroni = PostgresPrograms.FindOnPath("patroni");
         var etcd = PostgresPrograms.FindOnPath("etcd");
         Assert.SkipWhen(patroni is null || etcd is null, "patroni and etcd are not on the PATH");
-        var (client, peer, port, restPort) = (Ports.Free(), Ports.Free(), Ports.Free(), Ports.Free());
+        var (client, peer, port, restPort) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
         var account = UnixAccount.ForDatabase();
         var store = await GuardedProcess.StartAsync(
             GuardedProcess.CreateDirectory("dcp-test-etcd-"),
@@ -65,12 +65,12 @@ public sealed class PatroniCluster : IAsyncDisposable
         PatroniCluster? cluster = null;
         try
         {
-            await UntilAsync("etcd answers", () => AnswersAsync(client));
+            await WaitUntilAsync("etcd answers", () => IsListeningAsync(client));
             foreach (var (i, name) in s_names.Index())
                 hosts.Add(await PatroniHost.StartAsync(patroni!, name, $"127.0.0.{11 + i}", port, restPort, client));
             cluster = new PatroniCluster(store, [.. hosts], port, restPort);
-            await cluster.UntilWholeAsync();
-            await using var connection = await (await cluster.UntilPrimaryAsync()).ConnectAsync();
+            await cluster.WaitUntilHealthyAsync();
+            await using var connection = await (await cluster.WaitForPrimaryAsync()).ConnectAsync();
             await connection.ExecuteAsync("create database app");
             return cluster;
         }
@@ -86,7 +86,7 @@ public sealed class PatroniCluster : IAsyncDisposable
     {
         foreach (var host in Hosts)
         {
-            if (await host.IsAsync("primary"))
+            if (await host.HasRoleAsync("primary"))
                 return host;
         }
 
@@ -94,21 +94,21 @@ public sealed class PatroniCluster : IAsyncDisposable
     }
 
     /// <summary>Waits until there is a primary.</summary>
-    public Task<PatroniHost> UntilPrimaryAsync() => UntilPrimaryIsNotAsync(null);
+    public Task<PatroniHost> WaitForPrimaryAsync() => WaitForNewPrimaryAsync(null);
 
     /// <summary>Waits until there is a primary that is not this host.</summary>
-    public async Task<PatroniHost> UntilPrimaryIsNotAsync(PatroniHost? old)
+    public async Task<PatroniHost> WaitForNewPrimaryAsync(PatroniHost? old)
     {
         PatroniHost? found = null;
-        await UntilAsync("there is a new primary", async () =>
+        await WaitUntilAsync("there is a new primary", async () =>
             (found = await FindPrimaryAsync()) is not null && !ReferenceEquals(found, old)
         );
         return found!;
     }
 
     /// <summary>One is the primary, and all others follow.</summary>
-    public Task UntilWholeAsync() =>
-        UntilAsync(
+    public Task WaitUntilHealthyAsync() =>
+        WaitUntilAsync(
             "the cluster is whole",
             async () =>
             {
@@ -123,11 +123,11 @@ public sealed class PatroniCluster : IAsyncDisposable
         );
 
     /// <summary>All standbys have replayed what the primary has written up to now.</summary>
-    public async Task UntilReplayedAsync()
+    public async Task WaitUntilReplayedAsync()
     {
-        await using var connection = await (await UntilPrimaryAsync()).ConnectAsync();
+        await using var connection = await (await WaitForPrimaryAsync()).ConnectAsync();
         var position = await connection.ScalarAsync("select pg_current_wal_insert_lsn()");
-        await UntilAsync("all standbys have replayed the writes", async () =>
+        await WaitUntilAsync("all standbys have replayed the writes", async () =>
             await connection.ScalarAsync($"select count(*) from pg_stat_replication where replay_lsn >= '{position}'")
             == $"{Hosts.Count - 1}"
         );
@@ -150,15 +150,15 @@ public sealed class PatroniCluster : IAsyncDisposable
         await _etcd.DisposeAsync();
     }
 
-    internal static async Task UntilAsync(string what, Func<Task<bool>> isSo, Func<string>? log = null)
+    internal static async Task WaitUntilAsync(string description, Func<Task<bool>> condition, Func<string>? log = null)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_startLimit);
+        limit.CancelAfter(s_startTimeout);
         while (true)
         {
             try
             {
-                if (await isSo())
+                if (await condition())
                     return;
             }
             catch (Exception e) when (e is NpgsqlException or SocketException or HttpRequestException)
@@ -167,12 +167,12 @@ public sealed class PatroniCluster : IAsyncDisposable
             }
 
             if (limit.IsCancellationRequested)
-                Assert.Fail($"It does not happen that {what}. {log?.Invoke()}");
+                Assert.Fail($"It does not happen that {description}. {log?.Invoke()}");
             await Task.Delay(100, CancellationToken.None);
         }
     }
 
-    private static async Task<bool> AnswersAsync(int port)
+    private static async Task<bool> IsListeningAsync(int port)
     {
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port), TestContext.Current.CancellationToken);

@@ -4,7 +4,14 @@ namespace Dcp.SystemTests.Support.Patroni;
 internal static class PatroniGuide
 {
     /// <summary>Settings that the test replaces: its pooler's address, and authentication.</summary>
-    private static readonly string[] s_own = ["listen_addr", "listen_port", "auth_type", "auth_file", "admin_users"];
+    private static readonly string[] s_replacedSettings =
+    [
+        "listen_addr",
+        "listen_port",
+        "auth_type",
+        "auth_file",
+        "admin_users",
+    ];
 
     internal static PoolerConfig ConfigFor(PatroniCluster cluster)
     {
@@ -22,19 +29,19 @@ internal static class PatroniGuide
 
             var (name, value) = (line[..line.IndexOf('=')].Trim(), line[(line.IndexOf('=') + 1)..].Trim());
             if (section == "[databases]")
-                config.Databases[name] = Here(value, cluster);
-            else if (!s_own.Contains(name))
+                config.Databases[name] = SubstituteAddresses(value, cluster);
+            else if (!s_replacedSettings.Contains(name))
                 config.Settings[name] = value;
         }
 
         return config;
     }
 
-    private static string Here(string entry, PatroniCluster cluster)
+    private static string SubstituteAddresses(string entry, PatroniCluster cluster)
     {
-        var here = entry
+        var substituted = entry
             .Replace("10.0.0.", "127.0.0.", StringComparison.Ordinal)
             .Replace(":8008/", $":{cluster.RestPort}/", StringComparison.Ordinal);
-        return $"{here} port={cluster.Port}";
+        return $"{substituted} port={cluster.Port}";
     }
 }

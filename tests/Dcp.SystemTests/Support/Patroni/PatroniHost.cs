@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Support.Patroni;
 public sealed class PatroniHost : IAsyncDisposable
 {
     // Ends both, whatever their state: Patroni stops its PostgreSQL, which would continue to run if Patroni was killed.
-    private const string Keeper = """
+    private const string SupervisorScript = """
         end=
         trap 'end=1' TERM
         "$@" & patroni=$!
@@ -68,21 +68,21 @@ public sealed class PatroniHost : IAsyncDisposable
             UnixAccount.ForDatabase(),
             "TERM",
             TimeSpan.FromSeconds(30),
-            ["sh", "-c", Keeper, "dcp-test-patroni", patroni, "patroni.yml"]
+            ["sh", "-c", SupervisorScript, "dcp-test-patroni", patroni, "patroni.yml"]
         );
         return new PatroniHost(process, name, address, port, restPort);
     }
 
     /// <summary>Patroni's health check of that name passes.</summary>
-    public async Task<bool> IsAsync(string role)
+    public async Task<bool> HasRoleAsync(string role)
     {
         try
         {
-            using var answer = await s_http.GetAsync(
+            using var response = await s_http.GetAsync(
                 new Uri($"http://{Address}:{_restPort}/{role}"),
                 TestContext.Current.CancellationToken
             );
-            return answer.IsSuccessStatusCode;
+            return response.IsSuccessStatusCode;
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
@@ -94,7 +94,7 @@ public sealed class PatroniHost : IAsyncDisposable
     public async Task<NpgsqlConnection> ConnectAsync(string database = "postgres")
     {
         NpgsqlConnection connection = new(
-            new NpgsqlConnectionStringBuilder(Connections.Describe(_port, database, Users.Admin))
+            new NpgsqlConnectionStringBuilder(Connections.GetConnectionString(_port, database, Users.Admin))
             {
                 Host = Address,
                 Timeout = 5,
@@ -107,19 +107,20 @@ public sealed class PatroniHost : IAsyncDisposable
     /// <summary>Stops or resumes the whole host.</summary>
     public void Freeze(bool isFrozen)
     {
-        foreach (var pid in (int[])[.. Patroni(), .. Postgres()])
+        foreach (var pid in (int[])[.. GetPatroniPids(), .. GetPostgresPids()])
             Signals.Send(pid, isFrozen ? Signals.Stop : Signals.Cont);
     }
 
     /// <summary>Stops or resumes only the postmaster: new sessions are impossible, existing ones continue.</summary>
-    public void FreezePostmaster(bool isFrozen) => Signals.Send(Postmaster(), isFrozen ? Signals.Stop : Signals.Cont);
+    public void FreezePostmaster(bool isFrozen) =>
+        Signals.Send(GetPostmasterPid(), isFrozen ? Signals.Stop : Signals.Cont);
 
     /// <summary>A standby receives everything, and replays none of it.</summary>
     public void FreezeReplay(bool isFrozen)
     {
-        foreach (var pid in Postgres())
+        foreach (var pid in GetPostgresPids())
         {
-            if (Processes.CommandOf(pid).Contains("startup", StringComparison.Ordinal))
+            if (Processes.GetCommandLine(pid).Contains("startup", StringComparison.Ordinal))
                 Signals.Send(pid, isFrozen ? Signals.Stop : Signals.Cont);
         }
     }
@@ -127,25 +128,25 @@ public sealed class PatroniHost : IAsyncDisposable
     /// <summary>As after a power cut.</summary>
     public void Kill()
     {
-        foreach (var pid in (int[])[.. Patroni(), .. Postgres()])
+        foreach (var pid in (int[])[.. GetPatroniPids(), .. GetPostgresPids()])
             Signals.Send(pid, Signals.Kill);
     }
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     /// <summary>The keeper's children: Patroni is the one that is no <c>sleep</c>.</summary>
-    private IEnumerable<int> Patroni() =>
+    private IEnumerable<int> GetPatroniPids() =>
         Processes
-            .ChildrenOf(_process.Pid)
-            .Where(pid => Processes.CommandOf(pid).Contains("patroni", StringComparison.Ordinal));
+            .GetChildren(_process.Pid)
+            .Where(pid => Processes.GetCommandLine(pid).Contains("patroni", StringComparison.Ordinal));
 
-    private int[] Postgres()
+    private int[] GetPostgresPids()
     {
-        var postmaster = Postmaster();
-        return [postmaster, .. Processes.ChildrenOf(postmaster)];
+        var postmaster = GetPostmasterPid();
+        return [postmaster, .. Processes.GetChildren(postmaster)];
     }
 
-    private int Postmaster() =>
+    private int GetPostmasterPid() =>
         int.Parse(
             File.ReadLines(Path.Combine(_process.Directory, "data", "postmaster.pid")).First(),
             CultureInfo.InvariantCulture

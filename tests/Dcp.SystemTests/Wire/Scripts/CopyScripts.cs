@@ -1,4 +1,4 @@
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -122,7 +122,7 @@ internal static class CopyScripts
             },
             ["copy in that is refused behind a sync, with a table that only this session has"] = new(
                 [Query("create temp table t(a int)"), Parse("c", "copy t from stdin"), Sync],
-                [Bind("c"), Execute, SyncInCopy, Until(Dcp.Wire.BackendCode.CopyInResponse)],
+                [Bind("c"), Execute, SyncInCopy, WaitFor(Dcp.Wire.BackendCode.CopyInResponse)],
                 [CopyFail("no copies here"), Sync],
                 [Query("select count(*) from t")]
             )
@@ -131,11 +131,11 @@ internal static class CopyScripts
             },
             ["copy in and something else"] = new(
                 [Query(s_table[0])],
-                [Query("copy t from stdin"), Until(Dcp.Wire.BackendCode.CopyInResponse)],
-                [CopyData("1\n"), Message('P', "\0select 1\0\0\0"), Until(Dcp.Wire.BackendCode.ReadyForQuery)],
+                [Query("copy t from stdin"), WaitFor(Dcp.Wire.BackendCode.CopyInResponse)],
+                [CopyData("1\n"), Message('P', "\0select 1\0\0\0"), WaitFor(Dcp.Wire.BackendCode.ReadyForQuery)],
                 [Query("select 1")],
-                [Query("copy t from stdin"), Until(Dcp.Wire.BackendCode.CopyInResponse)],
-                [Query("select 2"), Until(Dcp.Wire.BackendCode.ReadyForQuery)],
+                [Query("copy t from stdin"), WaitFor(Dcp.Wire.BackendCode.CopyInResponse)],
+                [Query("select 2"), WaitFor(Dcp.Wire.BackendCode.ReadyForQuery)],
                 [Query("select 3")]
             )
             {

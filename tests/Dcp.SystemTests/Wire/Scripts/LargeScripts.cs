@@ -1,5 +1,5 @@
 using System.Globalization;
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -49,7 +49,7 @@ internal static class LargeScripts
                 [Bind(""), Execute, Sync]
             )
             {
-                KeepsServer = true,
+                PinsServer = true,
             },
             ["a long parameter and a long statement"] = new(
                 [

@@ -1,5 +1,5 @@
 using Dcp.Wire;
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -80,7 +80,7 @@ internal static class PipelineScripts
                 [Parse("a", "select 1"), Bind("a"), Execute, Query("select 2")],
                 [Bind("a"), Execute, Sync],
                 [Parse("b", "select 3"), Query("select 4"), Bind("b"), Execute, Sync],
-                [Parse("c", "selekt"), Query("select 5"), Sync, Until(BackendCode.ReadyForQuery)],
+                [Parse("c", "selekt"), Query("select 5"), Sync, WaitFor(BackendCode.ReadyForQuery)],
                 [Bind("c"), Execute, Sync]
             ),
             ["a hundred requests"] = new(
@@ -178,8 +178,8 @@ internal static class PipelineScripts
             {
                 Modes = WireScript.EveryMode,
             },
-            ["goodbye at once"] = new([Terminate, Until(BackendCode.ReadyForQuery)]) { Modes = WireScript.EveryMode },
-            ["goodbye in a transaction"] = new([Query("begin")], [Terminate, Until(BackendCode.ReadyForQuery)]),
+            ["goodbye at once"] = new([Terminate, WaitFor(BackendCode.ReadyForQuery)]) { Modes = WireScript.EveryMode },
+            ["goodbye in a transaction"] = new([Query("begin")], [Terminate, WaitFor(BackendCode.ReadyForQuery)]),
             ["bytes that are no text"] = new(
                 [Message('Q', "select 'a\u0001b'\0")],
                 [

@@ -1,5 +1,5 @@
 using Dcp.Wire;
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -32,7 +32,7 @@ internal static class PortalScripts
                 [Query("begin")],
                 [Parse("s", Rows), BindPortal("p", "s"), ExecutePortal("p", 2), Sync],
                 [ExecutePortal("p", 2), Sync],
-                [DescribePortalOf("p"), ExecutePortal("p", 2), Flush, Sync],
+                [DescribeNamedPortal("p"), ExecutePortal("p", 2), Flush, Sync],
                 [BindPortal("p", "s"), Sync],
                 [ExecutePortal("p"), Sync],
                 [Query("rollback")],
@@ -61,9 +61,9 @@ internal static class PortalScripts
                 [
                     Parse("s", "select 1 as one, 'x'::text as x"),
                     BindPortal("p", "s"),
-                    DescribePortalOf("p"),
+                    DescribeNamedPortal("p"),
                     ClosePortal("p"),
-                    DescribePortalOf("p"),
+                    DescribeNamedPortal("p"),
                     Sync,
                 ],
                 [ClosePortal("nobody"), ClosePortal(""), Sync],
@@ -80,18 +80,23 @@ internal static class PortalScripts
                 Modes = WireScript.EveryMode,
             },
             ["a portal reads on after flush"] = new(
-                [Parse("s", Rows), Bind("s"), ExecutePortal("", 2), Flush, Until(BackendCode.PortalSuspended)],
-                [ExecutePortal("", 2), Flush, Until(BackendCode.PortalSuspended)],
-                [Execute, Flush, Until(BackendCode.CommandComplete)],
+                [Parse("s", Rows), Bind("s"), ExecutePortal("", 2), Flush, WaitFor(BackendCode.PortalSuspended)],
+                [ExecutePortal("", 2), Flush, WaitFor(BackendCode.PortalSuspended)],
+                [Execute, Flush, WaitFor(BackendCode.CommandComplete)],
                 [Sync]
             )
             {
                 Modes = WireScript.EveryMode,
             },
             ["a statement is described before it is bound"] = new(
-                [Parse("", "select $1::int + 1 as n"), Describe(""), Flush, Until(BackendCode.RowDescription)],
+                [Parse("", "select $1::int + 1 as n"), Describe(""), Flush, WaitFor(BackendCode.RowDescription)],
                 [Bind("", "41"), Execute, Sync],
-                [Parse("s", "insert into nowhere values ($1)"), Describe("s"), Flush, Until(BackendCode.ErrorResponse)],
+                [
+                    Parse("s", "insert into nowhere values ($1)"),
+                    Describe("s"),
+                    Flush,
+                    WaitFor(BackendCode.ErrorResponse),
+                ],
                 [Sync]
             )
             {
@@ -175,7 +180,7 @@ internal static class PortalScripts
             ["a cursor of SQL is a portal"] = new(
                 [Query("begin"), Query($"declare c cursor for {Rows}"), Query("fetch 2 from c")],
                 [
-                    DescribePortalOf("c"),
+                    DescribeNamedPortal("c"),
                     ExecutePortal("c", 2),
                     Sync,
                     Query("move 1 in c"),

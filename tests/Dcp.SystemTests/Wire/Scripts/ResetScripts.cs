@@ -1,11 +1,11 @@
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
 /// <summary>RESET and similar commands restore the values of the startup packet, and change nothing else.</summary>
 internal static class ResetScripts
 {
-    private static readonly KeyValuePair<string, string>[] s_wishes =
+    private static readonly KeyValuePair<string, string>[] s_startupParameters =
     [
         new("datestyle", "German"),
         new("TimeZone", "Asia/Tokyo"),
@@ -17,7 +17,7 @@ internal static class ResetScripts
     internal static IReadOnlyDictionary<string, WireScript> All { get; } =
         new Dictionary<string, WireScript>
         {
-            ["reset of what was set to the database's default"] = Asked(
+            ["reset of what was set to the database's default"] = WithStartupParameters(
                 [Query("set datestyle = 'ISO, MDY'")],
                 [Query("reset datestyle")],
                 [Query("show datestyle")],
@@ -25,7 +25,7 @@ internal static class ResetScripts
                 [Query("reset all")],
                 [Query("show datestyle")]
             ),
-            ["reset in the extended protocol of what was set to the database's default"] = Asked(
+            ["reset in the extended protocol of what was set to the database's default"] = WithStartupParameters(
                 [Query("set datestyle = 'ISO, MDY'")],
                 [Parse("", "reset datestyle"), Bind(""), Execute, Sync],
                 [Query("show datestyle")],
@@ -36,12 +36,12 @@ internal static class ResetScripts
                 [Bind("r"), Execute, Sync],
                 [Query("show datestyle")]
             ),
-            ["discard all after a setting was the database's default"] = Asked(
+            ["discard all after a setting was the database's default"] = WithStartupParameters(
                 [Query("set datestyle = 'ISO, MDY'")],
                 [Query("discard all")],
                 [Query("show datestyle")]
             ),
-            ["reset of one setting leaves the others"] = Asked(
+            ["reset of one setting leaves the others"] = WithStartupParameters(
                 [Query("set datestyle = 'ISO, MDY'")],
                 [Query("set work_mem = '12MB'")],
                 [Query("set my.own = 'y'")],
@@ -56,7 +56,7 @@ internal static class ResetScripts
                 [Query("show work_mem")],
                 [Query("show search_path")]
             ),
-            ["reset within a transaction"] = Asked(
+            ["reset within a transaction"] = WithStartupParameters(
                 [Query("set datestyle = 'ISO, MDY'; set work_mem = '12MB'")],
                 [Query("begin")],
                 [Query("reset datestyle")],
@@ -74,7 +74,7 @@ internal static class ResetScripts
                 [Query("show datestyle")],
                 [Query("show work_mem")]
             ),
-            ["reset with another query behind it"] = Asked(
+            ["reset with another query behind it"] = WithStartupParameters(
                 [
                     Query("set work_mem = '12MB'"),
                     Query("reset work_mem"),
@@ -86,7 +86,7 @@ internal static class ResetScripts
                 ],
                 [Query("begin"), Query("reset all"), Query("show work_mem"), Query("commit"), Query("show work_mem")]
             ),
-            ["reset with a batch behind it"] = Asked(
+            ["reset with a batch behind it"] = WithStartupParameters(
                 [Query("set work_mem = '12MB'")],
                 [
                     Parse("", "reset work_mem"),
@@ -100,7 +100,7 @@ internal static class ResetScripts
                     Query("show search_path"),
                 ]
             ),
-            ["set to default"] = Asked(
+            ["set to default"] = WithStartupParameters(
                 [Query("set work_mem = '12MB'")],
                 [Query("set work_mem to default")],
                 [Query("show work_mem")],
@@ -115,7 +115,7 @@ internal static class ResetScripts
                 [Query("set my.own = 'y'")],
                 [Query("set my.own = default"), Query("show my.own")]
             ),
-            ["set to default in the extended protocol"] = Asked(
+            ["set to default in the extended protocol"] = WithStartupParameters(
                 [Query("set work_mem = '12MB'")],
                 [Parse("", "SET work_mem TO DEFAULT"), Bind(""), Execute, Sync],
                 [Query("show work_mem")],
@@ -132,7 +132,7 @@ internal static class ResetScripts
                 [Query("set datestyle to default")],
                 [Query("show datestyle")]
             ),
-            ["reset and more in one message"] = Asked(
+            ["reset and more in one message"] = WithStartupParameters(
                 [Query("set work_mem = '12MB'")],
                 [Query("reset work_mem; show work_mem")],
                 [
@@ -155,7 +155,7 @@ internal static class ResetScripts
                 [Query("begin; reset work_mem; show work_mem; commit; show work_mem")],
                 [Query("show work_mem")]
             ),
-            ["reset and an error in one message"] = Asked(
+            ["reset and an error in one message"] = WithStartupParameters(
                 [Query("set work_mem = '12MB'")],
                 [Query("reset work_mem; select nonsense")],
                 [Query("show work_mem")],
@@ -167,7 +167,7 @@ internal static class ResetScripts
                 [Query("reset all; select repeat('x', 100000) as x; show work_mem")],
                 [Query("show work_mem")]
             ),
-            ["a reset that fails"] = Asked(
+            ["a reset that fails"] = WithStartupParameters(
                 [Query("reset nonsense"), Query("show work_mem")],
                 [
                     Query("begin"),
@@ -178,7 +178,7 @@ internal static class ResetScripts
                 ],
                 [Query("show datestyle")]
             ),
-            ["set local and reset"] = Asked(
+            ["set local and reset"] = WithStartupParameters(
                 [
                     Query("begin"),
                     Query("set local work_mem = '12MB'"),
@@ -298,6 +298,6 @@ internal static class ResetScripts
             },
         };
 
-    private static WireScript Asked(params Action<System.Buffers.IBufferWriter<byte>>[][] steps) =>
-        new(steps) { Startup = s_wishes };
+    private static WireScript WithStartupParameters(params Action<System.Buffers.IBufferWriter<byte>>[][] steps) =>
+        new(steps) { Startup = s_startupParameters };
 }

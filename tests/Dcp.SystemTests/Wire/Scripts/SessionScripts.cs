@@ -1,4 +1,4 @@
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -16,7 +16,7 @@ internal static class SessionScripts
                 [Query("table s")]
             )
             {
-                KeepsServer = true,
+                PinsServer = true,
             },
             ["listen and notify"] = new(
                 [Query("listen a")],
@@ -170,7 +170,7 @@ internal static class SessionScripts
                 [Query("fetch c")]
             )
             {
-                KeepsServer = true,
+                PinsServer = true,
             },
             ["advisory locks"] = new(
                 [Query("select pg_advisory_lock(11)")],
@@ -178,7 +178,7 @@ internal static class SessionScripts
                 [Query("select pg_advisory_unlock(11)")]
             )
             {
-                KeepsServer = true,
+                PinsServer = true,
             },
             ["settings that are not reported"] = new(
                 [Query("set work_mem = '11MB'")],

@@ -1,4 +1,4 @@
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -136,7 +136,7 @@ internal static class SimpleScripts
             },
             ["a session that is idle in its transaction for too long"] = new([
                 Query("begin; set local idle_in_transaction_session_timeout = 20"),
-                Until(Dcp.Wire.BackendCode.ErrorResponse),
+                WaitFor(Dcp.Wire.BackendCode.ErrorResponse),
             ]),
         };
 }

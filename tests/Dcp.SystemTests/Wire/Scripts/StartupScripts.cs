@@ -1,11 +1,11 @@
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
 /// <summary>Options of the startup packet, and their effect.</summary>
 internal static class StartupScripts
 {
-    private static readonly KeyValuePair<string, string>[] s_wishes =
+    private static readonly KeyValuePair<string, string>[] s_startupParameters =
     [
         new("TimeZone", "Asia/Tokyo"),
         new("datestyle", "German"),
@@ -39,7 +39,7 @@ internal static class StartupScripts
             )
             {
                 Modes = WireScript.EveryMode,
-                Startup = s_wishes,
+                Startup = s_startupParameters,
             },
             ["parameters are kept by reset all"] = new(
                 [Query("set timezone = 'UTC'; set work_mem = '12MB'")],
@@ -47,7 +47,7 @@ internal static class StartupScripts
                 [.. s_names.Select(name => Query($"show {name}"))]
             )
             {
-                Startup = s_wishes,
+                Startup = s_startupParameters,
             },
             ["parameters are kept by discard all"] = new(
                 [Query("set timezone = 'UTC'; set work_mem = '12MB'")],
@@ -55,7 +55,7 @@ internal static class StartupScripts
                 [.. s_names.Select(name => Query($"show {name}"))]
             )
             {
-                Startup = s_wishes,
+                Startup = s_startupParameters,
             },
             ["parameters are kept by reset"] = new(
                 [Query("set timezone = 'UTC'")],
@@ -69,7 +69,7 @@ internal static class StartupScripts
                 [Query("show work_mem")]
             )
             {
-                Startup = s_wishes,
+                Startup = s_startupParameters,
             },
             ["parameters are kept in a transaction that resets"] = new(
                 [Query("begin"), Query("set timezone = 'UTC'"), Query("reset all"), Query("rollback")],
@@ -77,7 +77,7 @@ internal static class StartupScripts
                 [Query("show work_mem")]
             )
             {
-                Startup = s_wishes,
+                Startup = s_startupParameters,
             },
             ["options in all their forms"] = new(
                 [

@@ -1,4 +1,4 @@
-using static Dcp.SystemTests.Wire.Say;
+using static Dcp.SystemTests.Wire.Send;
 
 namespace Dcp.SystemTests.Wire.Scripts;
 
@@ -24,7 +24,7 @@ internal static class StatementScripts
                 [Bind("two"), Execute, Sync]
             )
             {
-                Before = """
+                SetupSql = """
                     create schema a; create table a.t(n int); create schema b; create table b.t(s text);
                     grant usage on schema a, b to public; grant select on a.t, b.t to public
                     """,

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Workload.Example;
 internal sealed class CountersWorkload : IWorkload
 {
     private const string Counters = "counters";
-    private const string LookFrequency = "look_freq";
+    private const string ReadFrequency = "look_freq";
 
     private static readonly Statement Add = new(
         "UPDATE counters SET value = value + $2 WHERE id = $1",
@@ -22,7 +22,7 @@ internal sealed class CountersWorkload : IWorkload
     public string Description => "counters: move a unit from one to another";
 
     public IReadOnlyList<WorkloadArgument> Arguments { get; } =
-    [WorkloadArgument.Number(LookFrequency, 50, 0, 100, "percent of cycles that also read a counter")];
+    [WorkloadArgument.Number(ReadFrequency, 50, 0, 100, "percent of cycles that also read a counter")];
 
     public IReadOnlyList<WorkloadArgument> InitArguments { get; } =
     [WorkloadArgument.Number(Counters, 100, 2, 1_000_000, "rows in counters"), TableInitializer.Fresh];
@@ -36,8 +36,8 @@ internal sealed class CountersWorkload : IWorkload
         IProgress<string> progress,
         CancellationToken cancellation
     ) =>
-        new Initializer(connection, dialect, progress, arguments.Long(Counters)).RunAsync(
-            arguments.Has(TableInitializer.FreshName),
+        new Initializer(connection, dialect, progress, arguments.GetLong(Counters)).RunAsync(
+            arguments.IsSet(TableInitializer.FreshName),
             cancellation
         );
 
@@ -50,7 +50,7 @@ internal sealed class CountersWorkload : IWorkload
     )
     {
         await using NpgsqlCommand count = new("SELECT count(*) FROM counters", connection);
-        return new Run((long)(await count.ExecuteScalarAsync(cancellation))!, arguments.Int(LookFrequency));
+        return new Run((long)(await count.ExecuteScalarAsync(cancellation))!, arguments.GetInt(ReadFrequency));
     }
 
     public Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(
@@ -93,34 +93,34 @@ internal sealed class CountersWorkload : IWorkload
                 new NpgsqlParameter<long> { TypedValue = _rows }
             );
 
-        protected override IEnumerable<(string Step, string Sql)> Finish() => [];
+        protected override IEnumerable<(string Step, string Sql)> GetPostLoadSteps() => [];
     }
 
-    private sealed class Run(long counters, int lookFrequency) : IWorkloadRun
+    private sealed class Run(long counters, int readFrequency) : IWorkloadRun
     {
         public IWorkloadClient CreateClient(int number, Random random, TimeProvider time) =>
-            new Client(counters, lookFrequency, random);
+            new Client(counters, readFrequency, random);
     }
 
-    private sealed class Client(long counters, int lookFrequency, Random random) : IWorkloadClient
+    private sealed class Client(long counters, int readFrequency, Random random) : IWorkloadClient
     {
         public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
         {
             stop.ThrowIfCancellationRequested();
-            var looks = random.Next(100) < lookFrequency;
-            return new([new("move", MoveAsync, IsExplicit: true), new("look", looks ? LookAsync : null)]);
+            var reads = random.Next(100) < readFrequency;
+            return new([new("move", MoveAsync, IsExplicit: true), new("look", reads ? ReadCounterAsync : null)]);
         }
 
         private async Task MoveAsync(WorkloadConnection connection, CancellationToken cancellation)
         {
-            var add = await connection.CommandAsync(Add, cancellation);
+            var add = await connection.GetCommandAsync(Add, cancellation);
             await add.Set(0, AnyCounter()).Set(1, 1L).ExecuteNonQueryAsync(cancellation);
             await add.Set(0, AnyCounter()).Set(1, -1L).ExecuteNonQueryAsync(cancellation);
         }
 
-        private async Task LookAsync(WorkloadConnection connection, CancellationToken cancellation)
+        private async Task ReadCounterAsync(WorkloadConnection connection, CancellationToken cancellation)
         {
-            var read = await connection.CommandAsync(Read, cancellation);
+            var read = await connection.GetCommandAsync(Read, cancellation);
             await read.Set(0, AnyCounter()).ExecuteNonQueryAsync(cancellation);
         }
 

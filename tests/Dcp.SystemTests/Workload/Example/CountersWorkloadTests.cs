@@ -13,10 +13,10 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
     private static readonly CountersWorkload Counters = new();
 
     [Fact]
-    public async Task It_makes_its_tables_runs_and_is_verified()
+    public async Task The_workload_creates_its_tables_runs_and_is_verified()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var uri = PostgresUri.Parse(FlightsFixture.UriOf(postgres.Port, database));
+        var uri = PostgresUri.Parse(FlightsFixture.GetUri(postgres.Port, database));
         await using ConnectionFactory connections = new(uri, null, prepare: true);
         await using var setup = await connections.OpenAsync(TestContext.Current.CancellationToken);
         await Counters.InitializeAsync(
@@ -34,22 +34,22 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
             TestContext.Current.CancellationToken
         );
 
-        await Task.WhenAll(Enumerable.Range(0, 4).Select(number => PlayAsync(connections, run, number)));
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(number => RunScenarioAsync(connections, run, number)));
 
         Assert.NotEqual("0", await setup.Connection.ScalarAsync("select count(*) from counters where value <> 0"));
-        var whole = Assert.Single(
+        var intact = Assert.Single(
             await Counters.VerifyAsync(setup.Connection, Dialect.PostgreSql, TestContext.Current.CancellationToken)
         );
-        Assert.Equal(0, whole.Wrong);
+        Assert.Equal(0, intact.ViolatingRows);
 
         await setup.Connection.ExecuteAsync("update counters set value = value + 5 where id = 1");
         var broken = Assert.Single(
             await Counters.VerifyAsync(setup.Connection, Dialect.PostgreSql, TestContext.Current.CancellationToken)
         );
-        Assert.Equal((1, "5"), (broken.Wrong, Assert.Single(broken.Examples)));
+        Assert.Equal((1, "5"), (broken.ViolatingRows, Assert.Single(broken.Examples)));
     }
 
-    private static async Task PlayAsync(ConnectionFactory connections, IWorkloadRun run, int number)
+    private static async Task RunScenarioAsync(ConnectionFactory connections, IWorkloadRun run, int number)
     {
         Random random = new(number);
         var client = run.CreateClient(number, random, TimeProvider.System);
@@ -66,7 +66,7 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
         {
             foreach (var transaction in await client.NextCycleAsync(TestContext.Current.CancellationToken))
                 Assert.Equal(
-                    TransactionOutcome.Done,
+                    TransactionOutcome.Succeeded,
                     await runner.RunAsync(
                         transaction,
                         connection,
@@ -79,5 +79,5 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
     }
 
     private static WorkloadArguments Default(IReadOnlyList<WorkloadArgument> known) =>
-        WorkloadArguments.Check(known, new Dictionary<string, string>());
+        WorkloadArguments.Validate(known, new Dictionary<string, string>());
 }

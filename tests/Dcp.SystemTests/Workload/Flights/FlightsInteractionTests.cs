@@ -12,9 +12,9 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
     [Theory]
     [InlineData(true, true)]
     [InlineData(false, false)]
-    public async Task All_transactions_run_together_and_leave_whole_data(bool prepare, bool autocommit)
+    public async Task All_transactions_run_together_and_leave_consistent_data(bool prepare, bool autocommit)
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "flights", ("flights", "300"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "flights", ("flights", "300"));
         var result = await RunAsync(uri, prepare, autocommit, All(100));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
@@ -26,7 +26,7 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
         Assert.All(result.Operations, o => Assert.Equal(80, o.Count));
         var checks = await WorkloadVerification.RunAsync("flights", uri, TestContext.Current.CancellationToken);
         Assert.Equal(10, checks.Count);
-        Assert.All(checks, c => Assert.True(c.Wrong == 0, $"{c.Claim}: {string.Join("; ", c.Examples)}"));
+        Assert.All(checks, c => Assert.True(c.ViolatingRows == 0, $"{c.Invariant}: {string.Join("; ", c.Examples)}"));
 
         Assert.Equal("380", await connection.ScalarAsync("select count(*) from flights"));
         Assert.Equal(
@@ -47,7 +47,7 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
     [Fact]
     public async Task A_route_is_searched_by_index()
     {
-        var (database, _) = await Prepared.CreateAsync(postgres, "flights", ("flights", "5000"));
+        var (database, _) = await WorkloadDatabase.CreateAsync(postgres, "flights", ("flights", "5000"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await using NpgsqlCommand explain = new(
             """
@@ -98,15 +98,15 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
     [InlineData("prices are greater than 0", 50, "update flight_prices set price_usd = 0")]
     public async Task Verification_counts_and_names_damaged_rows(string claim, int wrong, string damage)
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "flights", ("flights", "50"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "flights", ("flights", "50"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync(damage);
         var found = Assert.Single(
             await WorkloadVerification.RunAsync("flights", uri, TestContext.Current.CancellationToken),
-            c => c.Wrong > 0
+            c => c.ViolatingRows > 0
         );
 
-        Assert.Equal((claim, wrong), (found.Claim, found.Wrong));
+        Assert.Equal((claim, wrong), (found.Invariant, found.ViolatingRows));
         Assert.Equal(Math.Min(wrong, 5), found.Examples.Count);
     }
 

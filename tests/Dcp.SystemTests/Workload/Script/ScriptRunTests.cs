@@ -70,7 +70,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_commit_that_is_refused_is_an_error_of_its_transaction()
+    public async Task A_commit_that_is_rejected_is_an_error_of_its_transaction()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
@@ -238,7 +238,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_is_a_cycle_of_its_files_and_says_how_its_data_is_made_and_checked()
+    public async Task A_directory_is_a_cycle_of_its_files_and_reports_how_its_data_is_made_and_checked()
     {
         var database = await postgres.CreateDatabaseAsync();
         var shop = Path.Combine(_directory, "shop");
@@ -255,7 +255,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         Write("shop/10-order.sql", "INSERT INTO orders (client) VALUES (:client_id) RETURNING id \\gset\n");
         Write("shop/20-pay.sql", "UPDATE orders SET paid = true WHERE id = :id;");
         Write("shop/verify.sql", "-- every order is paid\nSELECT id, client FROM orders WHERE NOT paid;");
-        await Prepared.InitAsync(shop, Uri(database), ("scale", "3"));
+        await WorkloadDatabase.InitAsync(shop, Uri(database), ("scale", "3"));
         var result = await RunAsync(shop, Uri(database), connections: 3, iterations: 30);
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
@@ -263,19 +263,19 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         Assert.Equal(["__cycle__", "10-order", "20-pay"], result.Operations.Select(o => o.Id));
         Assert.All(result.Operations, o => Assert.Equal(30, o.Count));
         Assert.Equal("60", await connection.ScalarAsync("select count(*) from orders where paid"));
-        Assert.Equal(0, await WrongAsync());
+        Assert.Equal(0, await CountViolationsAsync());
         await connection.ExecuteAsync("update orders set paid = false where client = 1");
-        Assert.Equal(10, await WrongAsync());
+        Assert.Equal(10, await CountViolationsAsync());
 
-        async Task<long> WrongAsync()
+        async Task<long> CountViolationsAsync()
         {
             var checks = await WorkloadVerification.RunAsync(
                 shop,
                 Uri(database),
                 TestContext.Current.CancellationToken
             );
-            Assert.Equal("every order is paid", Assert.Single(checks).Claim);
-            return checks[0].Wrong;
+            Assert.Equal("every order is paid", Assert.Single(checks).Invariant);
+            return checks[0].ViolatingRows;
         }
     }
 
@@ -302,27 +302,27 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         "2: variable :b is not set; available: :a, :client_id, :random_seed, :scale"
     )]
     [InlineData("\\set a -1\n\\sleep :a\nselect 1;", "2: invalid sleep time -1")]
-    public async Task An_error_in_a_script_ends_the_run_and_names_the_line(string text, string complaint)
+    public async Task An_error_in_a_script_ends_the_run_and_names_the_line(string text, string expectedError)
     {
         var script = Write("wrong.sql", text);
-        var failed = await Assert.ThrowsAsync<OutsideFailedException>(() =>
+        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
             RunAsync(script, Uri("app"), iterations: 3)
         );
 
-        Assert.Contains($"{script}:{complaint}", failed.Message, StringComparison.Ordinal);
+        Assert.Contains($"{script}:{expectedError}", failed.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_script_that_begins_transactions_is_not_run_inside_of_another()
     {
         var script = Write("begins.sql", "begin;\nselect 1;\nend;");
-        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
+        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
             RunAsync(script, Uri("app"), autocommit: false)
         );
 
         Assert.EndsWith(
             "begins its own transaction, so it cannot run with --no-autocommit",
-            refused.Message,
+            rejected.Message,
             StringComparison.Ordinal
         );
     }
@@ -350,7 +350,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         string text,
         string verb,
         int exitCode,
-        string complaint
+        string expectedError
     )
     {
         var script = Write(name, text);
@@ -360,7 +360,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         );
 
         Assert.Contains(
-            complaint.Replace("{file}", script, StringComparison.Ordinal),
+            expectedError.Replace("{file}", script, StringComparison.Ordinal),
             result.Error,
             StringComparison.Ordinal
         );
@@ -411,7 +411,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         );
 
     private string Uri(string database, string user = Users.Scram) =>
-        FlightsFixture.UriOf(postgres.Port, database, user);
+        FlightsFixture.GetUri(postgres.Port, database, user);
 
     private string Write(string name, string text)
     {

@@ -11,7 +11,7 @@ namespace Dcp.SystemTests.Workload.Train;
 [Trait("Category", "Tools")]
 public sealed class TrainTests(PostgresFixture postgres)
 {
-    private static readonly Dictionary<string, string> Hurried = new()
+    private static readonly Dictionary<string, string> FastArguments = new()
     {
         ["delay"] = "0",
         ["min_batch_size"] = "3",
@@ -22,10 +22,10 @@ public sealed class TrainTests(PostgresFixture postgres)
 
     [Theory]
     [MemberData(nameof(Variants))]
-    public async Task Events_are_whole_after_many_clients_moved_them(string name)
+    public async Task Events_are_consistent_after_many_clients_moved_them(string name)
     {
         // They meet on the same rows, but not so often that one of them gives up.
-        var (database, uri) = await Prepared.CreateAsync(postgres, name, ("events", "2000"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, name, ("events", "2000"));
         var result = await RunAsync(name, uri, connections: 6, iterations: 120);
         var variant = TrainVariant.All.Single(v => v.Name == name);
 
@@ -33,20 +33,20 @@ public sealed class TrainTests(PostgresFixture postgres)
         Assert.Empty(result.Errors);
         Assert.Equal(["__cycle__", "add", "process", "archive"], result.Operations.Select(o => o.Id));
         Assert.All(result.Operations, o => Assert.Equal(120, o.Count));
-        AssertWhole(await VerifyAsync(name, uri));
+        AssertConsistent(await VerifyAsync(name, uri));
 
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         Assert.Equal(
             "120",
             await connection.ScalarAsync(
-                $"select count(*) from {variant.Ledger} where added_at > (select min(added_at) from {variant.Ledger})"
+                $"select count(*) from {variant.LedgerTable} where added_at > (select min(added_at) from {variant.LedgerTable})"
             )
         );
-        Assert.NotEqual("0", await connection.ScalarAsync($"select count(*) from {variant.Archive}"));
+        Assert.NotEqual("0", await connection.ScalarAsync($"select count(*) from {variant.ArchiveTable}"));
         Assert.NotEqual(
             "0",
             await connection.ScalarAsync(
-                $"select count(*) from {variant.Ledger}, unnest(event_ids) as id where id not in (select id from {variant.Table})"
+                $"select count(*) from {variant.LedgerTable}, unnest(event_ids) as id where id not in (select id from {variant.Table})"
             )
         );
 
@@ -56,14 +56,14 @@ public sealed class TrainTests(PostgresFixture postgres)
             await connection.ScalarAsync(
                 $"""
                 select count(*)
-                from (select payload from {variant.Table} union all select payload from {variant.Archive}) as event
+                from (select payload from {variant.Table} union all select payload from {variant.ArchiveTable}) as event
                 where payload::jsonb->>'state' <> 'NEW'
                 """
             )
         );
 
         // The other columns must have the same values as the payload, also after changes and in the archive.
-        foreach (var table in (string[])[variant.Table, variant.Archive])
+        foreach (var table in (string[])[variant.Table, variant.ArchiveTable])
         {
             Assert.Equal(
                 "0",
@@ -84,11 +84,11 @@ public sealed class TrainTests(PostgresFixture postgres)
     [InlineData(false, false)]
     public async Task Every_way_to_send_statements_gives_the_same_transactions(bool prepare, bool autocommit)
     {
-        var (_, uri) = await Prepared.CreateAsync(postgres, "train-jsonb", ("events", "100"));
+        var (_, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb", ("events", "100"));
         var result = await RunAsync("train-jsonb", uri, connections: 4, iterations: 20, prepare, autocommit);
 
         Assert.Empty(result.Errors);
-        AssertWhole(await VerifyAsync("train-jsonb", uri));
+        AssertConsistent(await VerifyAsync("train-jsonb", uri));
     }
 
     [Theory]
@@ -96,17 +96,17 @@ public sealed class TrainTests(PostgresFixture postgres)
     [InlineData("true")]
     public async Task Clients_wait_for_each_others_rows_and_repeat_unless_they_skip_them(string skipLocked)
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-text", ("events", "400"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "400"));
         var result = await RunAsync(
             "train-text",
             uri,
             connections: 12,
             iterations: 200,
-            arguments: new Dictionary<string, string>(Hurried) { ["skip_locked"] = skipLocked }
+            arguments: new Dictionary<string, string>(FastArguments) { ["skip_locked"] = skipLocked }
         );
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
-        AssertWhole(await VerifyAsync("train-text", uri));
+        AssertConsistent(await VerifyAsync("train-text", uri));
         Assert.Equal(skipLocked == "false", result.Retries > 20);
 
         // As many events end as are added: without that there would be 200 x 11.5 more.
@@ -115,13 +115,13 @@ public sealed class TrainTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Events_are_whole_after_connections_were_lost_in_the_midst_of_transactions()
+    public async Task Events_are_consistent_after_connections_were_lost_in_the_midst_of_transactions()
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-text", ("events", "200"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "200"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         using CancellationTokenSource stop = new();
         var run = new WorkloadRunner(TimeProvider.System).RunAsync(
-            Endless("train-text", uri + "&application_name=torn", connections: 8),
+            CreateEndlessOptions("train-text", uri + "&application_name=torn", connections: 8),
             null,
             stop.Token
         );
@@ -141,22 +141,22 @@ public sealed class TrainTests(PostgresFixture postgres)
         await stop.CancelAsync();
         var result = await run;
         Assert.True(result.Reconnects > 0);
-        AssertWhole(await VerifyAsync("train-text", uri));
+        AssertConsistent(await VerifyAsync("train-text", uri));
     }
 
     [Theory]
     [InlineData("pgbouncer")]
     [InlineData("dcp")]
-    public async Task Events_are_whole_after_a_pooler_dealt_few_servers_to_many_clients(string peer)
+    public async Task Events_are_consistent_after_a_pooler_dealt_few_servers_to_many_clients(string peer)
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-jsonb-manual", ("events", "300"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb-manual", ("events", "300"));
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pool_mode", "transaction"));
         await using var pooler = await (
             peer == "dcp" ? DcpProcess.StartAsync(config) : PgBouncerProcess.StartAsync(config)
         );
         var result = await RunAsync(
             "train-jsonb-manual",
-            FlightsFixture.UriOf(pooler.Port, database),
+            FlightsFixture.GetUri(pooler.Port, database),
             connections: 16,
             iterations: 80,
             prepare: false
@@ -165,42 +165,42 @@ public sealed class TrainTests(PostgresFixture postgres)
         Assert.Null(result.Partial);
         Assert.Empty(result.Errors);
         Assert.All(result.Operations, o => Assert.Equal(80, o.Count));
-        AssertWhole(await VerifyAsync("train-jsonb-manual", uri));
+        AssertConsistent(await VerifyAsync("train-jsonb-manual", uri));
     }
 
     [Fact]
-    public async Task Events_are_whole_after_the_database_died_and_came_back()
+    public async Task Events_are_consistent_after_the_database_died_and_came_back()
     {
         await using var server = await PostgresServer.StartAsync(new PostgresOptions { MaxConnections = 30 });
-        var uri = FlightsFixture.UriOf(server.Port, "app");
-        await Prepared.InitAsync("train-text", uri, ("events", "200"));
+        var uri = FlightsFixture.GetUri(server.Port, "app");
+        await WorkloadDatabase.InitAsync("train-text", uri, ("events", "200"));
         using CancellationTokenSource stop = new();
-        RestartOnce death = new(server, connections: 8, stop) { Kills = true };
+        RestartOnce crash = new(server, connections: 8, stop) { Kills = true };
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
-            Endless("train-text", uri, connections: 8),
-            death,
+            CreateEndlessOptions("train-text", uri, connections: 8),
+            crash,
             stop.Token
         );
-        await death.Done!;
+        await crash.Completion!;
 
         Assert.True(result.Reconnects > 0);
-        AssertWhole(await VerifyAsync("train-text", uri));
+        AssertConsistent(await VerifyAsync("train-text", uri));
     }
 
     [Fact]
-    public async Task A_second_init_does_nothing_another_size_or_a_wish_makes_all_anew()
+    public async Task A_second_init_recreates_the_tables_only_for_another_size_or_on_request()
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-jsonb", ("events", "50"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb", ("events", "50"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("delete from events_jsonb");
 
         Assert.Equal(
             ["50 events are already loaded: nothing to do"],
-            await Prepared.InitAsync("train-jsonb", uri, ("events", "50"))
+            await WorkloadDatabase.InitAsync("train-jsonb", uri, ("events", "50"))
         );
         Assert.Equal("0", await connection.ScalarAsync("select count(*) from events_jsonb"));
 
-        await Prepared.InitAsync("train-jsonb", uri, ("events", "50"), ("fresh", "true"));
+        await WorkloadDatabase.InitAsync("train-jsonb", uri, ("events", "50"), ("fresh", "true"));
         Assert.Equal(
             "50 50",
             await connection.ScalarAsync(
@@ -210,7 +210,7 @@ public sealed class TrainTests(PostgresFixture postgres)
 
         Assert.Equal(
             "dropping the existing tables (dcp workload train-jsonb: 50 events)",
-            (await Prepared.InitAsync("train-jsonb", uri, ("events", "1200")))[0]
+            (await WorkloadDatabase.InitAsync("train-jsonb", uri, ("events", "1200")))[0]
         );
         Assert.Equal(
             "1200 2",
@@ -221,30 +221,30 @@ public sealed class TrainTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task All_variants_live_in_one_database_and_a_type_of_somebody_else_is_left_alone()
+    public async Task All_variants_live_in_one_database_and_a_type_of_another_owner_is_not_touched()
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-jsonb", ("events", "5"));
-        await Prepared.InitAsync("train-jsonb-manual", uri, ("events", "5"));
-        await Prepared.InitAsync("train-text", uri, ("events", "5"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb", ("events", "5"));
+        await WorkloadDatabase.InitAsync("train-jsonb-manual", uri, ("events", "5"));
+        await WorkloadDatabase.InitAsync("train-text", uri, ("events", "5"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("alter type event_type add value 'LANDSLIDE'");
 
-        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
-            Prepared.InitAsync("train-text", uri, ("events", "6"))
+        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+            WorkloadDatabase.InitAsync("train-text", uri, ("events", "6"))
         );
         Assert.Contains(
             "type event_type already exists with different values",
-            refused.Message,
+            rejected.Message,
             StringComparison.Ordinal
         );
         Assert.Equal("5", await connection.ScalarAsync("select count(*) from events_text"));
     }
 
     [Fact]
-    public async Task Batch_sizes_that_contradict_each_other_are_refused()
+    public async Task Batch_sizes_that_contradict_each_other_are_rejected()
     {
-        var (_, uri) = await Prepared.CreateAsync(postgres, "train-text", ("events", "0"));
-        var refused = await Assert.ThrowsAsync<BadInputException>(() =>
+        var (_, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "0"));
+        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadRunner(TimeProvider.System).RunAsync(
                 new RunOptions
                 {
@@ -258,7 +258,7 @@ public sealed class TrainTests(PostgresFixture postgres)
             )
         );
 
-        Assert.Equal("argument min_batch_size: 200 exceeds max_batch_size (100)", refused.Message);
+        Assert.Equal("argument min_batch_size: 200 exceeds max_batch_size (100)", rejected.Message);
     }
 
     private static Task<RunResult> RunAsync(
@@ -275,7 +275,7 @@ public sealed class TrainTests(PostgresFixture postgres)
             {
                 Workload = name,
                 Uri = uri,
-                Arguments = arguments ?? Hurried,
+                Arguments = arguments ?? FastArguments,
                 Connections = connections,
                 Iterations = iterations,
                 Workers = 2,
@@ -289,15 +289,15 @@ public sealed class TrainTests(PostgresFixture postgres)
         );
 
     /// <summary>Options for a run that the test ends; its open transactions may take any time to finish.</summary>
-    private static RunOptions Endless(string name, string uri, int connections) =>
+    private static RunOptions CreateEndlessOptions(string name, string uri, int connections) =>
         new()
         {
             Workload = name,
             Uri = uri,
-            Arguments = Hurried,
+            Arguments = FastArguments,
             Connections = connections,
-            Duration = RestartOnce.Longest,
-            InterruptGrace = TimeSpan.FromMinutes(1),
+            Duration = RestartOnce.MaxDuration,
+            InterruptGracePeriod = TimeSpan.FromMinutes(1),
             Workers = 2,
             Launcher = new InProcessLauncher(),
         };
@@ -305,9 +305,9 @@ public sealed class TrainTests(PostgresFixture postgres)
     private static Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(string name, string uri) =>
         WorkloadVerification.RunAsync(name, uri, TestContext.Current.CancellationToken);
 
-    private static void AssertWhole(IReadOnlyList<WorkloadCheck> checks)
+    private static void AssertConsistent(IReadOnlyList<WorkloadCheck> checks)
     {
         Assert.Equal(7, checks.Count);
-        Assert.All(checks, c => Assert.True(c.Wrong == 0, $"{c.Claim}: {string.Join("; ", c.Examples)}"));
+        Assert.All(checks, c => Assert.True(c.ViolatingRows == 0, $"{c.Invariant}: {string.Join("; ", c.Examples)}"));
     }
 }

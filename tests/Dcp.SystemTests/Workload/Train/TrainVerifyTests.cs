@@ -66,16 +66,16 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
     )]
     public async Task Verification_counts_and_names_damaged_rows(string claim, int wrong, string damage)
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-text", ("events", "40"));
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "40"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync(damage);
 
         var found = Assert.Single(
             await WorkloadVerification.RunAsync("train-text", uri, TestContext.Current.CancellationToken),
-            c => c.Wrong > 0
+            c => c.ViolatingRows > 0
         );
 
-        Assert.Equal((claim, wrong), (found.Claim, found.Wrong));
+        Assert.Equal((claim, wrong), (found.Invariant, found.ViolatingRows));
         Assert.Equal(Math.Min(wrong, 5), found.Examples.Count);
         Assert.All(found.Examples, e => Assert.True(Guid.TryParse(e.AsSpan(0, 36), out _), e));
     }
@@ -83,13 +83,13 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
     [Fact]
     public async Task The_command_exits_with_4_and_names_what_is_wrong_and_with_0_and_names_what_was_checked()
     {
-        var (database, uri) = await Prepared.CreateAsync(postgres, "train-text", ("events", "40"));
-        var whole = await VerifyAsync("train-text", uri);
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "40"));
+        var intact = await VerifyAsync("train-text", uri);
 
-        Assert.Equal(0, whole.ExitCode);
+        Assert.Equal(0, intact.ExitCode);
         Assert.Contains(
             "ok: every event that was added is in events_text or in events_text_archive (40 checked)",
-            whole.Output,
+            intact.Output,
             StringComparison.Ordinal
         );
 
@@ -112,11 +112,11 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
     [Theory]
     [InlineData(1, "unknown workload 'nope'", "nope")]
     [InlineData(3, "run 'dcp workload init train-jsonb' to create the tables", "train-jsonb")]
-    public async Task A_verification_that_cannot_run_is_not_a_violation(int exitCode, string complaint, string name)
+    public async Task A_verification_that_cannot_run_is_not_a_violation(int exitCode, string expectedError, string name)
     {
-        var result = await VerifyAsync(name, FlightsFixture.UriOf(postgres.Port, "postgres"));
+        var result = await VerifyAsync(name, FlightsFixture.GetUri(postgres.Port, "postgres"));
 
-        Assert.Contains(complaint, result.Error, StringComparison.Ordinal);
+        Assert.Contains(expectedError, result.Error, StringComparison.Ordinal);
         Assert.Equal(exitCode, result.ExitCode);
     }
 

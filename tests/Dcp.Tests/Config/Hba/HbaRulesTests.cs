@@ -111,7 +111,7 @@ public sealed class HbaRulesTests
     [InlineData("local all all peer map=nowhere", "auth_ident_file has no map \"nowhere\"")]
     [InlineData("host all all all md5 speed=high", "invalid option \"speed=high\" for this authentication method")]
     [InlineData("host all \"all all md5", "unterminated quote")]
-    public void A_bad_line_is_reported_and_left_out(string line, string expected)
+    public void A_bad_line_is_reported_and_skipped(string line, string expected)
     {
         var rules = Rules($"{line}\nhost all all all trust", out var problems);
 
@@ -145,7 +145,7 @@ public sealed class HbaRulesTests
         var rule = rules.Find(new HbaClient(IPAddress.Loopback, false, false, "app", user))!;
 
         Assert.Empty(problems.ToList());
-        Assert.Equal(expected, rule.Realm.WhyNot(principal, user, rule.Map) is null);
+        Assert.Equal(expected, rule.Realm.GetRejectionReason(principal, user, rule.Map) is null);
     }
 
     [Fact]
@@ -211,7 +211,7 @@ public sealed class HbaRulesTests
         "include loop: circular or too deeply nested includes; all following rules are ignored"
     )]
     [InlineData("hostgssenc all all all trust\nhostnogssenc all all all md5", "anna", HbaMethod.Md5, "")]
-    public void Included_files_stand_where_they_are_named(string text, string user, object? method, string problem)
+    public void Included_files_are_read_in_place(string text, string user, object? method, string problem)
     {
         Dictionary<string, string> files = new()
         {

@@ -26,7 +26,7 @@ public sealed class IdentMapsTests
     [InlineData("mail", "admin-ann", "postgres", true)]
     [InlineData("mail", "admin-ann", "postgres2", false)]
     [InlineData("mail", "an admin-ann", "postgres", false)]
-    public void A_map_says_who_may_be_whom(string map, string system, string user, bool expected) =>
+    public void A_map_assigns_system_users_to_database_users(string map, string system, string user, bool expected) =>
         Assert.Equal(expected, IdentMaps.Parse(Text, "ident", new ProblemList()).Find(map)!.Allows([system], user));
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class IdentMapsTests
     [InlineData("staff /an( app")]
     [InlineData("staff ann /a(")]
     [InlineData("staff ann +app")]
-    public void A_bad_line_is_reported_and_left_out(string line)
+    public void A_bad_line_is_reported_and_skipped(string line)
     {
         ProblemList problems = new();
 

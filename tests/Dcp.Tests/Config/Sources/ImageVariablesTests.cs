@@ -33,7 +33,7 @@ public sealed class ImageVariablesTests : IDisposable
         string also
     )
     {
-        var config = Given.Good(null, With(Url, variable));
+        var config = EnvironmentConfig.LoadValid(null, With(Url, variable));
 
         Assert.Equal((mode, port), (config.Pooler.PoolMode, config.Pooler.ListenPort));
         Assert.Equal(also, string.Join(',', config.Addresses.Keys));
@@ -45,7 +45,7 @@ public sealed class ImageVariablesTests : IDisposable
     {
         Mount("etc/pgbouncer/userlist.txt", "\"anna\" \"hers\"");
 
-        var config = Given.Good(
+        var config = EnvironmentConfig.LoadValid(
             null,
             With(
                 "DB_HOST=db",
@@ -63,7 +63,7 @@ public sealed class ImageVariablesTests : IDisposable
         Assert.Equal([new Target("db", 5433)], config.Fallback!.Targets);
         Assert.Equal(
             (3, AuthType.ScramSha256, null),
-            (config.SettingsOf(config.Fallback).PoolSize, config.Pooler.AuthType, config.Pooler.User)
+            (config.GetSettings(config.Fallback).PoolSize, config.Pooler.AuthType, config.Pooler.User)
         );
         Assert.Equal(("it's", "hers"), (config.Secrets.Find("app")!.Text, config.Secrets.Find("anna")!.Text));
     }
@@ -71,20 +71,23 @@ public sealed class ImageVariablesTests : IDisposable
     [Fact]
     public void No_user_can_log_in_if_the_only_list_cannot_be_read()
     {
-        var (config, problems) = Given.Load(null, With("DB_HOST=db"));
+        var (config, problems) = EnvironmentConfig.Load(null, With("DB_HOST=db"));
         Assert.False(config!.HasNoUsers);
         Assert.Contains("warning: no password for auth_user", Assert.Single(problems), StringComparison.Ordinal);
 
         // Docker makes a directory if the file to mount is missing.
         Directory.CreateDirectory(_root["etc/pgbouncer/userlist.txt"]);
-        Assert.True(Given.Load(null, With("DB_HOST=db")).Config!.HasNoUsers);
-        Assert.False(Given.Load(null, With(Url)).Config!.HasNoUsers);
+        Assert.True(EnvironmentConfig.Load(null, With("DB_HOST=db")).Config!.HasNoUsers);
+        Assert.False(EnvironmentConfig.Load(null, With(Url)).Config!.HasNoUsers);
     }
 
     [Fact]
     public void Several_URLs_become_several_entries()
     {
-        var config = Given.Good(null, With("DATABASE_URLS=postgres://a:x@one/first,postgres://b:y@two:5433/second"));
+        var config = EnvironmentConfig.LoadValid(
+            null,
+            With("DATABASE_URLS=postgres://a:x@one/first,postgres://b:y@two:5433/second")
+        );
 
         Assert.Equal(
             ["first a one:5432", "second b two:5433"],
@@ -96,7 +99,7 @@ public sealed class ImageVariablesTests : IDisposable
     [Fact]
     public void Bitnamis_variables_become_entries_users_and_settings()
     {
-        var config = Given.Good(
+        var config = EnvironmentConfig.LoadValid(
             null,
             With(
                 "POSTGRESQL_HOST=db",
@@ -142,7 +145,7 @@ public sealed class ImageVariablesTests : IDisposable
     public void A_variable_that_has_no_effect_is_reported(string variable, string expected)
     {
         var problem = Assert.Single(
-            Given.Load(null, With("POSTGRESQL_HOST=db", "POSTGRESQL_PASSWORD=secret", variable)).Problems
+            EnvironmentConfig.Load(null, With("POSTGRESQL_HOST=db", "POSTGRESQL_PASSWORD=secret", variable)).Problems
         );
 
         Assert.StartsWith($"{variable.Split('=')[0]}: {expected}", problem, StringComparison.Ordinal);
@@ -153,7 +156,7 @@ public sealed class ImageVariablesTests : IDisposable
     public void Bitnamis_password_is_required() =>
         Assert.Equal(
             ["POSTGRESQL_PASSWORD: error: this variable is required: set it or its _FILE variant"],
-            Given.Load(null, With("POSTGRESQL_HOST=db")).Problems
+            EnvironmentConfig.Load(null, With("POSTGRESQL_HOST=db")).Problems
         );
 
     [Theory]
@@ -164,7 +167,7 @@ public sealed class ImageVariablesTests : IDisposable
     {
         Mount(path, Mounted);
 
-        var (config, problems) = Given.Load(null, With(Url, "POOL_MODE=statement"));
+        var (config, problems) = EnvironmentConfig.Load(null, With(Url, "POOL_MODE=statement"));
 
         Assert.Equal(
             ("mounted", PoolMode.Session, users),
@@ -175,14 +178,17 @@ public sealed class ImageVariablesTests : IDisposable
 
     [Fact]
     public void Without_variables_the_images_own_file_applies() =>
-        Assert.Equal("postgres", Given.Good(null, With()).Fallback!.Host);
+        Assert.Equal("postgres", EnvironmentConfig.LoadValid(null, With()).Fallback!.Host);
 
     [Fact]
     public void The_file_in_the_command_of_edoburus_image_need_not_exist() =>
-        Assert.Equal("shop", Given.Good("/etc/pgbouncer/pgbouncer.ini", With(Url)).Entries.Single().Name);
+        Assert.Equal(
+            "shop",
+            EnvironmentConfig.LoadValid("/etc/pgbouncer/pgbouncer.ini", With(Url)).Entries.Single().Name
+        );
 
     private EnvironmentVariables With(params string[] variables) =>
-        Given.Variables(_root.Path, ["DCP_CONTAINER=1", .. variables]);
+        EnvironmentConfig.Variables(_root.Path, ["DCP_CONTAINER=1", .. variables]);
 
     private string Mount(string path, string text)
     {

@@ -10,7 +10,7 @@ internal static class ConnectionScripts
     /// <summary>Answers every byte by itself until the peer ends, and closes.</summary>
     internal static async Task EchoAsync(Connection connection)
     {
-        var activity = Own(connection);
+        var activity = AttachSignal(connection);
         while (true)
         {
             if (connection.Input.Length > 0 && !connection.IsCongested)
@@ -31,7 +31,7 @@ internal static class ConnectionScripts
     internal static void Echo(Connection connection) => _ = EchoAsync(connection);
 
     /// <summary>A signal that is the connection's owner.</summary>
-    internal static Signal Own(Connection connection)
+    internal static Signal AttachSignal(Connection connection)
     {
         Signal activity = new(connection.Reactor);
         connection.Owner = activity;
@@ -54,7 +54,7 @@ internal static class ConnectionScripts
                 await activity.WaitAsync();
             if (connection.Error != SocketError.Success)
                 return false;
-            var part = bytes[..Math.Min(bytes.Length, Chunk(random))];
+            var part = bytes[..Math.Min(bytes.Length, NextChunkSize(random))];
             connection.Write(part.Span);
             connection.Flush();
             bytes = bytes[part.Length..];
@@ -77,7 +77,7 @@ internal static class ConnectionScripts
         {
             var part = Math.Min(count - length, connection.Input.Length);
             if (random is not null)
-                part = Math.Min(part, Chunk(random));
+                part = Math.Min(part, NextChunkSize(random));
             connection.Input[..part].CopyTo(bytes.AsSpan(length));
             connection.Consume(part);
             length += part;
@@ -126,5 +126,5 @@ internal static class ConnectionScripts
     }
 
     /// <summary>Mostly small, sometimes large: 1 byte to 128 KiB.</summary>
-    private static int Chunk(Random random) => 1 + random.Next(1 << random.Next(1, 18));
+    private static int NextChunkSize(Random random) => 1 + random.Next(1 << random.Next(1, 18));
 }

@@ -20,10 +20,10 @@ public sealed class ContainedFailureTests
     [MemberData(nameof(Kinds))]
     public async Task An_exception_in_the_owner_of_a_connection_ends_no_other(TransportKind kind)
     {
-        Faulty owner = new();
+        ThrowingOwner owner = new();
         await FailFirstAsync(kind, connection => connection.Owner = owner);
 
-        Assert.Equal(SocketError.ConnectionAborted, owner.Told);
+        Assert.Equal(SocketError.ConnectionAborted, owner.ReportedError);
     }
 
     private static async Task FailFirstAsync(TransportKind kind, Action<Connection> accept)
@@ -31,7 +31,7 @@ public sealed class ContainedFailureTests
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
         var accepted = 0;
         List<string> failures = [];
-        transport.Reactors[0].Failed = (_, exception) => failures.Add(exception.Message);
+        transport.Reactors[0].ExceptionHandler = (_, exception) => failures.Add(exception.Message);
         var listener = transport.Listen(new IPEndPoint(IPAddress.Loopback, 0), ListenSettings.Default, connection =>
         {
             if (accepted++ == 0)
@@ -39,14 +39,17 @@ public sealed class ContainedFailureTests
             else
                 ConnectionScripts.Echo(connection);
         });
-        var (first, second) = (await CallAsync(listener.LocalEndPoint), await CallAsync(listener.LocalEndPoint));
+        var (first, second) = (
+            await EchoOneByteAsync(listener.LocalEndPoint),
+            await EchoOneByteAsync(listener.LocalEndPoint)
+        );
 
         Assert.Equal((0, 1), (first, second));
         Assert.Equal(["a fault"], failures);
     }
 
     /// <summary>Sends a byte: how many come back before the end.</summary>
-    private static async Task<int> CallAsync(EndPoint endPoint)
+    private static async Task<int> EchoOneByteAsync(EndPoint endPoint)
     {
         var cancellation = TestContext.Current.CancellationToken;
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -64,15 +67,15 @@ public sealed class ContainedFailureTests
     }
 
     /// <summary>Throws at the first byte, and closes the connection after the notification of its failure.</summary>
-    private sealed class Faulty : IConnectionOwner
+    private sealed class ThrowingOwner : IConnectionOwner
     {
-        internal SocketError Told { get; private set; }
+        internal SocketError ReportedError { get; private set; }
 
         public void OnActivity(Connection connection)
         {
             if (connection.Error == SocketError.Success)
                 throw new InvalidOperationException("a fault");
-            Told = connection.Error;
+            ReportedError = connection.Error;
             connection.Abort();
         }
     }

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.Tests.Net.Conformance;
@@ -32,27 +32,31 @@ public sealed class HeldListenerTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Nobody_is_accepted_before_it_is_time(TransportKind from, TransportKind to)
+    public async Task A_held_listener_accepts_nothing_before_it_is_started(TransportKind from, TransportKind to)
     {
         await using var old = Start(from);
         await using var next = Start(to);
-        Accepted atOld = new(),
-            atNext = new();
-        var first = old.Listen(new IPEndPoint(IPAddress.Loopback, Ports.Free()), ListenSettings.Default, atOld.Add);
-        var second = next.Listen(first.LocalEndPoint, Held(first), atNext.Add);
+        AcceptQueue oldAccepted = new(),
+            newAccepted = new();
+        var first = old.Listen(
+            new IPEndPoint(IPAddress.Loopback, Ports.Reserve()),
+            ListenSettings.Default,
+            oldAccepted.Add
+        );
+        var second = next.Listen(first.LocalEndPoint, CreateHeldSettings(first), newAccepted.Add);
 
         using (await ConnectAsync(first.LocalEndPoint))
-            Assert.Same(old.Reactors[0], (await atOld.TakeAsync()).Reactor);
-        await first.LeaveAsync();
+            Assert.Same(old.Reactors[0], (await oldAccepted.TakeAsync()).Reactor);
+        await first.HandOffAsync();
         using (await ConnectAsync(second.LocalEndPoint))
         {
-            second.Begin();
-            second.Begin();
-            Assert.Same(next.Reactors[0], (await atNext.TakeAsync()).Reactor);
+            second.Start();
+            second.Start();
+            Assert.Same(next.Reactors[0], (await newAccepted.TakeAsync()).Reactor);
         }
 
         await second.UnbindAsync();
-        second.Begin();
+        second.Start();
         await Assert.ThrowsAsync<SocketException>(() => ConnectAsync(second.LocalEndPoint));
     }
 
@@ -66,20 +70,24 @@ public sealed class HeldListenerTests
     {
         await using var one = Start(from);
         await using var other = Start(to);
-        Accepted accepted = new();
+        AcceptQueue accepted = new();
         var listener = one.Listen(
-            new IPEndPoint(IPAddress.Loopback, Ports.Free()),
+            new IPEndPoint(IPAddress.Loopback, Ports.Reserve()),
             ListenSettings.Default,
             accepted.Add
         );
         for (var i = 0; i < Handovers; i++)
         {
-            var next = (i % 2 == 0 ? other : one).Listen(listener.LocalEndPoint, Held(listener), accepted.Add);
-            var leaving = listener.LeaveAsync();
+            var next = (i % 2 == 0 ? other : one).Listen(
+                listener.LocalEndPoint,
+                CreateHeldSettings(listener),
+                accepted.Add
+            );
+            var stopping = listener.HandOffAsync();
             using (await ConnectAsync(listener.LocalEndPoint))
             {
-                await leaving;
-                next.Begin();
+                await stopping;
+                next.Start();
                 _ = await accepted.TakeAsync();
             }
 
@@ -92,8 +100,8 @@ public sealed class HeldListenerTests
     private static Transport Start(TransportKind kind) =>
         TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
 
-    private static ListenSettings Held(Listener listener) =>
-        new() { Descriptor = Libc.Control(listener.Descriptor!.Value, DuplicateDescriptor, 0), IsHeld = true };
+    private static ListenSettings CreateHeldSettings(Listener listener) =>
+        new() { Descriptor = Libc.Fcntl(listener.Descriptor!.Value, DuplicateDescriptor, 0), StartsPaused = true };
 
     private static async Task<Socket> ConnectAsync(EndPoint endPoint)
     {

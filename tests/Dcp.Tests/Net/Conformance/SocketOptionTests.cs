@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.Tests.Net.Conformance;
@@ -61,7 +61,7 @@ public sealed class SocketOptionTests
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6, "no IPv6 here");
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
-        var port = Ports.Free();
+        var port = Ports.Reserve();
         var first = transport.Listen(new IPEndPoint(IPAddress.Any, port), ListenSettings.Default, connection =>
             connection.Close()
         );

@@ -16,5 +16,5 @@ public sealed class SocketsTcpTests : TransportTests
             }
         );
 
-    protected override EndPoint NewEndPoint() => new IPEndPoint(IPAddress.Loopback, Ports.Free());
+    protected override EndPoint NewEndPoint() => new IPEndPoint(IPAddress.Loopback, Ports.Reserve());
 }

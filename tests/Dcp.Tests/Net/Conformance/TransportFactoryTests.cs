@@ -6,12 +6,12 @@ namespace Dcp.Tests.Net.Conformance;
 public sealed class TransportFactoryTests
 {
     [Fact]
-    public async Task Auto_means_io_uring_where_it_works_and_says_why_not_elsewhere()
+    public async Task Auto_means_io_uring_where_it_works_and_reports_why_not_elsewhere()
     {
         List<string> lines = [];
-        var refusal = UringProbe.Refusal();
+        var rejection = UringProbe.GetUnavailableReason();
         await using var transport = TransportFactory.Create(new TransportSettings { Log = lines.Add, Reactors = 1 });
-        if (refusal is null)
+        if (rejection is null)
         {
             Assert.Equal("io_uring", transport.Name);
             Assert.Empty(lines);
@@ -19,7 +19,7 @@ public sealed class TransportFactoryTests
         else
         {
             Assert.Equal("sockets", transport.Name);
-            Assert.Equal([$"using sockets instead of io_uring: {refusal}"], lines);
+            Assert.Equal([$"using sockets instead of io_uring: {rejection}"], lines);
         }
     }
 
@@ -40,10 +40,10 @@ public sealed class TransportFactoryTests
     [InlineData(38, "no io_uring")]
     [InlineData(22, "too old")]
     [InlineData(12, "memlock")]
-    public void A_refusal_says_what_to_do(int errno, string expected) =>
+    public void A_refusal_reports_what_to_do(int errno, string expected) =>
         Assert.Contains(
             expected,
-            UringProbe.Explain(new UringException("io_uring_setup", errno)),
+            UringProbe.DescribeError(new UringException("io_uring_setup", errno)),
             StringComparison.Ordinal
         );
 

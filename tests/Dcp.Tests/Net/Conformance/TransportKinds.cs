@@ -7,13 +7,15 @@ namespace Dcp.Tests.Net.Conformance;
 internal static class TransportKinds
 {
     internal static TheoryData<TransportKind> Usable =>
-        UringProbe.Refusal() is null ? [TransportKind.IoUring, TransportKind.Sockets] : [TransportKind.Sockets];
+        UringProbe.GetUnavailableReason() is null
+            ? [TransportKind.IoUring, TransportKind.Sockets]
+            : [TransportKind.Sockets];
 
     /// <summary>A transport on io_uring; the calling test is skipped, with the reason, where there is none.</summary>
     internal static Transport UringOrSkip(int reactors, TimeProvider clock)
     {
-        if (UringProbe.Refusal() is { } refusal)
-            Assert.Skip(refusal);
+        if (UringProbe.GetUnavailableReason() is { } rejection)
+            Assert.Skip(rejection);
         return TransportFactory.Create(
             new TransportSettings
             {

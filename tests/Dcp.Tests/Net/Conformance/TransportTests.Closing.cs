@@ -13,10 +13,10 @@ public abstract partial class TransportTests
     public async Task An_aborted_connection_is_broken_at_the_other_end()
     {
         var (near, far) = await PairAsync();
-        var drained = On(far.Reactor, () => DrainAsync(far, Own(far)));
-        await On(near.Reactor, near.Abort);
+        var drained = RunOn(far.Reactor, () => DrainAsync(far, AttachSignal(far)));
+        await RunOn(near.Reactor, near.Abort);
         await drained;
-        await On(far.Reactor, () =>
+        await RunOn(far.Reactor, () =>
         {
             if (AbortIsReset)
                 Assert.Equal(SocketError.ConnectionReset, far.Error);
@@ -30,10 +30,10 @@ public abstract partial class TransportTests
     public async Task A_connection_breaks_once_and_then_drops_what_is_written()
     {
         var (near, far) = await PairAsync();
-        await On(near.Reactor, near.Abort);
-        await On(far.Reactor, async () =>
+        await RunOn(near.Reactor, near.Abort);
+        await RunOn(far.Reactor, async () =>
         {
-            var activity = Own(far);
+            var activity = AttachSignal(far);
             while (far.Error == SocketError.Success)
             {
                 far.Write(new byte[1000]);
@@ -51,10 +51,10 @@ public abstract partial class TransportTests
             Assert.False(far.IsCongested);
 
             // A send that was under way when receiving failed is still the kernel's for a moment.
-            Assert.InRange(far.Unsent, 0, 1000);
-            for (var i = 0; i < 1000 && far.Unsent > 0; i++)
+            Assert.InRange(far.UnsentBytes, 0, 1000);
+            for (var i = 0; i < 1000 && far.UnsentBytes > 0; i++)
                 await PauseAsync(far.Reactor, TimeSpan.FromMilliseconds(1));
-            Assert.Equal(0, far.Unsent);
+            Assert.Equal(0, far.UnsentBytes);
             far.Close();
             far.Close();
         });
@@ -65,14 +65,14 @@ public abstract partial class TransportTests
     {
         var (near, far) = await PairAsync();
         var sent = RandomBytes(8_000_000, 1);
-        await On(near.Reactor, () =>
+        await RunOn(near.Reactor, () =>
         {
             near.Write(sent);
             near.Close();
         });
-        var received = await On(far.Reactor, async () =>
+        var received = await RunOn(far.Reactor, async () =>
         {
-            var bytes = await ReceiveAsync(far, Own(far), sent.Length + 1, new Random(1));
+            var bytes = await ReceiveAsync(far, AttachSignal(far), sent.Length + 1, new Random(1));
             Assert.True(far.InputEnded);
             far.Close();
             return bytes;
@@ -85,28 +85,28 @@ public abstract partial class TransportTests
     {
         var (near, far) = await PairAsync();
         var reactor = near.Reactor;
-        await On(reactor, () =>
+        await RunOn(reactor, () =>
         {
             near.Write(new byte[64_000_000]);
             near.Close();
             Assert.False(near.IsAlive);
             Assert.Equal(SocketError.Success, near.Error);
         });
-        Clock.PutForward(Connection.Linger);
-        await On(reactor, async () =>
+        Clock.Advance(Connection.LingerTimeout);
+        await RunOn(reactor, async () =>
         {
             while (near.Error == SocketError.Success)
                 await PauseAsync(reactor, TimeSpan.FromMilliseconds(20));
             Assert.Equal(SocketError.OperationAborted, near.Error);
         });
-        await On(far.Reactor, far.Abort);
+        await RunOn(far.Reactor, far.Abort);
     }
 
     [Fact]
-    public async Task Abort_ends_a_send_that_is_under_way()
+    public async Task Abort_ends_a_send_that_is_in_progress()
     {
         var (near, far) = await PairAsync();
-        await On(near.Reactor, async () =>
+        await RunOn(near.Reactor, async () =>
         {
             near.Write(new byte[64_000_000]);
             near.Flush();
@@ -115,21 +115,21 @@ public abstract partial class TransportTests
             near.Abort();
             Assert.False(near.IsAlive);
         });
-        await On(far.Reactor, far.Abort);
+        await RunOn(far.Reactor, far.Abort);
     }
 
     [Fact]
-    public async Task Owners_hear_nothing_after_close()
+    public async Task Owners_are_not_notified_after_close()
     {
         var (near, far) = await PairAsync();
-        var sending = On(far.Reactor, async () =>
+        var sending = RunOn(far.Reactor, async () =>
         {
-            await SendAsync(far, Own(far), new byte[10_000_000], new Random(1));
+            await SendAsync(far, AttachSignal(far), new byte[10_000_000], new Random(1));
             far.Abort();
         });
-        await On(near.Reactor, async () =>
+        await RunOn(near.Reactor, async () =>
         {
-            await ReceiveAsync(near, Own(near), 1);
+            await ReceiveAsync(near, AttachSignal(near), 1);
             CountingOwner owner = new();
             near.Owner = owner;
             near.Close();
@@ -142,12 +142,12 @@ public abstract partial class TransportTests
     public async Task Connections_can_be_closed_by_their_owner_at_any_moment()
     {
         var listener = Listen(connection => connection.Owner = new ClosingOwner());
-        await On(FirstReactor, async () =>
+        await RunOn(FirstReactor, async () =>
         {
             for (var i = 0; i < 200; i++)
             {
                 var connection = await ConnectAsync(FirstReactor, listener.LocalEndPoint);
-                var activity = Own(connection);
+                var activity = AttachSignal(connection);
                 connection.Write(new byte[1 + (i * 100)]);
                 connection.Flush();
                 await DrainAsync(connection, activity);

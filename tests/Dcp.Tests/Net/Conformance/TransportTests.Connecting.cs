@@ -8,11 +8,11 @@ namespace Dcp.Tests.Net.Conformance;
 public abstract partial class TransportTests
 {
     [Fact]
-    public async Task Connecting_to_nobody_is_refused()
+    public async Task Connecting_to_a_closed_port_is_refused()
     {
         var listener = Listen(Echo);
         await listener.UnbindAsync();
-        var result = await On(FirstReactor, () =>
+        var result = await RunOn(FirstReactor, () =>
             FirstReactor.ConnectAsync(listener.LocalEndPoint, SocketSettings.Default, TimeSpan.FromMinutes(1)).AsTask()
         );
         Assert.Null(result.Connection);
@@ -26,7 +26,7 @@ public abstract partial class TransportTests
     public async Task Connecting_takes_no_longer_than_allowed()
     {
         using var hole = NewBlackHole(out var endPoint);
-        var result = await On(FirstReactor, async () =>
+        var result = await RunOn(FirstReactor, async () =>
         {
             ConnectResult last = default;
 
@@ -67,23 +67,23 @@ public abstract partial class TransportTests
         await first.UnbindAsync();
         await first.UnbindAsync();
         var second = Transport.Listen(first.LocalEndPoint, ListenSettings.Default, Echo);
-        await On(FirstReactor, async () => (await ConnectAsync(FirstReactor, second.LocalEndPoint)).Close());
+        await RunOn(FirstReactor, async () => (await ConnectAsync(FirstReactor, second.LocalEndPoint)).Close());
         await second.UnbindAsync();
     }
 
     [Fact]
     public async Task Accepted_connections_outlive_their_listener()
     {
-        var (listener, accepted) = ListenForTaking();
-        var near = await On(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
+        var (listener, accepted) = ListenWithQueue();
+        var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
         var far = await accepted.TakeAsync();
         await listener.UnbindAsync();
-        await On(far.Reactor, () => Echo(far));
-        await On(near.Reactor, async () =>
+        await RunOn(far.Reactor, () => Echo(far));
+        await RunOn(near.Reactor, async () =>
         {
             near.Write("still here"u8);
             near.Flush();
-            Assert.Equal("still here"u8.ToArray(), await ReceiveAsync(near, Own(near), 10));
+            Assert.Equal("still here"u8.ToArray(), await ReceiveAsync(near, AttachSignal(near), 10));
             near.Close();
         });
     }
@@ -91,15 +91,15 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Reactors_take_turns_in_accepting()
     {
-        var (listener, accepted) = ListenForTaking();
+        var (listener, accepted) = ListenWithQueue();
         List<Reactor> reactors = [];
         for (var i = 0; i < 2 * Transport.Reactors.Count; i++)
         {
-            var near = await On(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
+            var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
             var far = await accepted.TakeAsync();
             reactors.Add(far.Reactor);
-            await On(far.Reactor, far.Close);
-            await On(near.Reactor, near.Close);
+            await RunOn(far.Reactor, far.Close);
+            await RunOn(near.Reactor, near.Close);
         }
 
         Assert.All(Transport.Reactors, reactor => Assert.Equal(2, reactors.Count(other => other == reactor)));
@@ -108,15 +108,15 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Both_ends_know_their_addresses()
     {
-        var (listener, accepted) = ListenForTaking();
-        var near = await On(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
+        var (listener, accepted) = ListenWithQueue();
+        var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
         var far = await accepted.TakeAsync();
-        var local = await On(near.Reactor, () => near.LocalEndPoint);
-        Assert.Equal(listener.LocalEndPoint, await On(near.Reactor, () => near.RemoteEndPoint));
-        Assert.Equal(listener.LocalEndPoint, await On(far.Reactor, () => far.LocalEndPoint));
-        Assert.Equal(local, await On(far.Reactor, () => far.RemoteEndPoint));
-        await On(near.Reactor, near.Close);
-        await On(far.Reactor, far.Close);
+        var local = await RunOn(near.Reactor, () => near.LocalEndPoint);
+        Assert.Equal(listener.LocalEndPoint, await RunOn(near.Reactor, () => near.RemoteEndPoint));
+        Assert.Equal(listener.LocalEndPoint, await RunOn(far.Reactor, () => far.LocalEndPoint));
+        Assert.Equal(local, await RunOn(far.Reactor, () => far.RemoteEndPoint));
+        await RunOn(near.Reactor, near.Close);
+        await RunOn(far.Reactor, far.Close);
     }
 
     /// <summary>An address where connecting neither succeeds nor fails, once the backlog is full.</summary>

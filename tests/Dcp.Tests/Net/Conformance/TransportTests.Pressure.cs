@@ -9,7 +9,7 @@ public abstract partial class TransportTests
     /// <summary>
     /// Maximum number of bytes between two ends that do not read: the kernel's buffers, ours, and the data of one turn.
     /// </summary>
-    private const int MostOnTheWay = 24_000_000;
+    private const int MaxInFlight = 24_000_000;
 
     private static readonly ListenSettings SmallBuffers = new()
     {
@@ -19,20 +19,20 @@ public abstract partial class TransportTests
     /// <summary>
     /// Maximum number of unsent bytes in a congested connection and in those below it, with writes of 10,000 bytes.
     /// </summary>
-    protected virtual int MostUnsent => Connection.HighWater + 10_000;
+    protected virtual int MaxUnsent => Connection.HighWaterMark + 10_000;
 
     /// <summary>Maximum number of unread bytes in a connection: the limit, and the data of one turn.</summary>
-    protected virtual int MostInput => MostOnTheWay / 2;
+    protected virtual int MaxInput => MaxInFlight / 2;
 
     [Fact]
     public async Task A_slow_reader_stops_its_writer()
     {
         var (near, far) = await PairAsync(SmallBuffers);
-        var sent = RandomBytes(2 * MostOnTheWay, 1);
+        var sent = RandomBytes(2 * MaxInFlight, 1);
         var progress = 0;
-        var sending = On(near.Reactor, async () =>
+        var sending = RunOn(near.Reactor, async () =>
         {
-            var activity = Own(near);
+            var activity = AttachSignal(near);
             while (progress < sent.Length)
             {
                 while (near.IsCongested)
@@ -46,18 +46,18 @@ public abstract partial class TransportTests
             near.Close();
         });
 
-        await UntilStillAsync(near, () => progress, far);
+        await WaitUntilStalledAsync(near, () => progress, far);
         Assert.False(sending.IsCompleted);
-        var (congested, unsent) = await On(near.Reactor, () => (near.IsCongested, near.Unsent));
+        var (congested, unsent) = await RunOn(near.Reactor, () => (near.IsCongested, near.UnsentBytes));
         Assert.True(congested);
-        Assert.InRange(unsent, Connection.LowWater, MostUnsent);
-        Assert.InRange(await On(far.Reactor, () => far.Input.Length), Connection.InputLimit, MostInput);
+        Assert.InRange(unsent, Connection.LowWaterMark, MaxUnsent);
+        Assert.InRange(await RunOn(far.Reactor, () => far.Input.Length), Connection.MaxUnreadBytes, MaxInput);
         foreach (var reactor in Transport.Reactors)
-            Assert.InRange(await On(reactor, () => reactor.Blocks.Rented), 0, 10);
+            Assert.InRange(await RunOn(reactor, () => reactor.Blocks.RentedCount), 0, 10);
 
-        var received = await On(far.Reactor, async () =>
+        var received = await RunOn(far.Reactor, async () =>
         {
-            var bytes = await ReceiveAsync(far, Own(far), sent.Length + 1);
+            var bytes = await ReceiveAsync(far, AttachSignal(far), sent.Length + 1);
             far.Close();
             return bytes;
         });
@@ -70,12 +70,12 @@ public abstract partial class TransportTests
     {
         var (source, relayIn) = await PairAsync(SmallBuffers);
         var (relayOut, sink) = await PairOnAsync(relayIn.Reactor, SmallBuffers);
-        var relaying = On(relayIn.Reactor, () => RelayAsync(relayIn, relayOut));
+        var relaying = RunOn(relayIn.Reactor, () => RelayAsync(relayIn, relayOut));
         var progress = 0;
-        var sending = On(source.Reactor, async () =>
+        var sending = RunOn(source.Reactor, async () =>
         {
-            var activity = Own(source);
-            while (progress < 3 * MostOnTheWay)
+            var activity = AttachSignal(source);
+            while (progress < 3 * MaxInFlight)
             {
                 while (source.IsCongested)
                     await activity.WaitAsync();
@@ -87,14 +87,14 @@ public abstract partial class TransportTests
             source.Close();
         });
 
-        await UntilStillAsync(relayOut, () => progress, relayIn);
+        await WaitUntilStalledAsync(relayOut, () => progress, relayIn);
         Assert.False(sending.IsCompleted);
-        Assert.True(await On(relayOut.Reactor, () => relayOut.IsCongested));
-        Assert.InRange(await On(relayIn.Reactor, () => relayIn.Input.Length), Connection.InputLimit, MostInput);
+        Assert.True(await RunOn(relayOut.Reactor, () => relayOut.IsCongested));
+        Assert.InRange(await RunOn(relayIn.Reactor, () => relayIn.Input.Length), Connection.MaxUnreadBytes, MaxInput);
 
-        await On(sink.Reactor, async () =>
+        await RunOn(sink.Reactor, async () =>
         {
-            await DrainAsync(sink, Own(sink));
+            await DrainAsync(sink, AttachSignal(sink));
             sink.Close();
         });
         await sending;
@@ -105,19 +105,19 @@ public abstract partial class TransportTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Receiving_stops_and_goes_on_without_loss(int seed)
+    public async Task Receiving_stops_and_continues_without_loss(int seed)
     {
         var (near, far) = await PairAsync();
         var sent = RandomBytes(6_000_000, seed);
-        var sending = On(near.Reactor, async () =>
+        var sending = RunOn(near.Reactor, async () =>
         {
-            await SendAsync(near, Own(near), sent, new Random(seed));
+            await SendAsync(near, AttachSignal(near), sent, new Random(seed));
             near.Close();
         });
-        var received = await On(far.Reactor, async () =>
+        var received = await RunOn(far.Reactor, async () =>
         {
             Random random = new(seed);
-            var activity = Own(far);
+            var activity = AttachSignal(far);
             List<byte> bytes = [];
             while (far.IsAlive || far.Input.Length > 0)
             {
@@ -128,7 +128,7 @@ public abstract partial class TransportTests
                 }
 
                 // Pieces around the limit, with pauses: receiving is stopped and started at every moment.
-                var part = Math.Min(far.Input.Length, random.Next(3 * Connection.InputLimit / 2));
+                var part = Math.Min(far.Input.Length, random.Next(3 * Connection.MaxUnreadBytes / 2));
                 bytes.AddRange(far.Input[..part]);
                 far.Consume(part);
                 if (random.Next(3) == 0)
@@ -146,39 +146,39 @@ public abstract partial class TransportTests
     public async Task An_idle_connection_holds_no_buffer()
     {
         var (near, far) = await PairAsync();
-        await On(far.Reactor, () => Echo(far));
-        await On(near.Reactor, async () =>
+        await RunOn(far.Reactor, () => Echo(far));
+        await RunOn(near.Reactor, async () =>
         {
             near.Write(new byte[50_000]);
             near.Flush();
-            await ReceiveAsync(near, Own(near), 50_000);
+            await ReceiveAsync(near, AttachSignal(near), 50_000);
         });
         foreach (var reactor in Transport.Reactors)
         {
-            await On(reactor, async () =>
+            await RunOn(reactor, async () =>
             {
-                // The last send's completion may come a moment after the answer.
-                for (var i = 0; i < 6000 && reactor.Blocks.Rented > 0; i++)
+                // The last send's completion may come a moment after the response.
+                for (var i = 0; i < 6000 && reactor.Blocks.RentedCount > 0; i++)
                     await PauseAsync(reactor, TimeSpan.FromMilliseconds(5));
             });
         }
 
-        Assert.Equal(0, await RentedAsync());
-        await On(near.Reactor, near.Close);
+        Assert.Equal(0, await CountRentedAsync());
+        await RunOn(near.Reactor, near.Close);
     }
 
-    private async Task<int> RentedAsync()
+    private async Task<int> CountRentedAsync()
     {
         var rented = 0;
         foreach (var reactor in Transport.Reactors)
-            rented += await On(reactor, () => reactor.Blocks.Rented);
+            rented += await RunOn(reactor, () => reactor.Blocks.RentedCount);
         return rented;
     }
 
     private static async Task<long> RelayAsync(Connection input, Connection output)
     {
         long count = 0;
-        var activity = Own(input);
+        var activity = AttachSignal(input);
         output.Owner = activity;
         while (true)
         {
@@ -205,8 +205,8 @@ public abstract partial class TransportTests
     /// <summary>A connection that lives on the given reactor, and its other end.</summary>
     private async Task<(Connection Near, Connection Far)> PairOnAsync(Reactor reactor, ListenSettings? settings)
     {
-        var (listener, accepted) = ListenForTaking(settings);
-        var near = await On(reactor, () => ConnectAsync(reactor, listener.LocalEndPoint, settings?.Sockets));
+        var (listener, accepted) = ListenWithQueue(settings);
+        var near = await RunOn(reactor, () => ConnectAsync(reactor, listener.LocalEndPoint, settings?.Sockets));
         return (near, await accepted.TakeAsync());
     }
 
@@ -214,7 +214,7 @@ public abstract partial class TransportTests
     /// Waits until both ends are full and the writer's progress has not changed for a while. That alone would not do:
     /// while the thread that receives is not let run, nothing changes either.
     /// </summary>
-    private static async Task UntilStillAsync(Connection output, Func<int> progress, Connection input)
+    private static async Task WaitUntilStalledAsync(Connection output, Func<int> progress, Connection input)
     {
         var last = -1;
         for (var attempt = 0; attempt < 300; attempt++)
@@ -222,11 +222,11 @@ public abstract partial class TransportTests
             var before = last;
             last = progress();
             var isFull =
-                await On(output.Reactor, () => output.IsCongested)
-                && await On(input.Reactor, () => input.Input.Length >= Connection.InputLimit);
+                await RunOn(output.Reactor, () => output.IsCongested)
+                && await RunOn(input.Reactor, () => input.Input.Length >= Connection.MaxUnreadBytes);
             if (isFull && last == before)
                 return;
-            await On(output.Reactor, () => PauseAsync(output.Reactor, TimeSpan.FromMilliseconds(200)));
+            await RunOn(output.Reactor, () => PauseAsync(output.Reactor, TimeSpan.FromMilliseconds(200)));
         }
 
         Assert.Fail("the writer is never stopped, or the reader never full");

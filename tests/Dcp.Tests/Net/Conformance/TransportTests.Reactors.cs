@@ -8,20 +8,20 @@ public abstract partial class TransportTests
     public async Task Timers_run_in_the_order_of_their_due_times()
     {
         List<int> order = [];
-        await On(FirstReactor, async () =>
+        await RunOn(FirstReactor, async () =>
         {
             Signal last = new(FirstReactor);
-            var began = FirstReactor.Clock.GetTimestamp();
+            var startedAt = FirstReactor.Clock.GetTimestamp();
             var timers = ScheduleAll(last);
 
             // A timer is due some time after the call that makes it. Were the thread held up between two calls, they
             // would be due in another order.
-            for (var attempt = 0; FirstReactor.Clock.GetElapsedTime(began).TotalMilliseconds >= 10; attempt++)
+            for (var attempt = 0; FirstReactor.Clock.GetElapsedTime(startedAt).TotalMilliseconds >= 10; attempt++)
             {
                 Assert.InRange(attempt, 0, 1000);
                 foreach (var timer in timers)
                     timer.Cancel();
-                began = FirstReactor.Clock.GetTimestamp();
+                startedAt = FirstReactor.Clock.GetTimestamp();
                 timers = ScheduleAll(last);
             }
 
@@ -68,14 +68,14 @@ public abstract partial class TransportTests
                 })
             );
         await Task.WhenAll(threads);
-        await On(LastReactor, () => Assert.All(last, number => Assert.Equal(Posts, number)));
+        await RunOn(LastReactor, () => Assert.All(last, number => Assert.Equal(Posts, number)));
         Assert.Equal(0, reordered);
     }
 
     [Fact]
     public async Task Work_that_is_offloaded_comes_back_to_its_reactor()
     {
-        await On(LastReactor, async () =>
+        await RunOn(LastReactor, async () =>
         {
             Assert.Same(LastReactor, Reactor.Current);
             var elsewhere = await LastReactor.OffloadAsync(() => Reactor.Current is null);
@@ -99,28 +99,28 @@ public abstract partial class TransportTests
         const int Echoes = 2000;
         var (near, far) = await PairOnOneReactorAsync();
         var reactor = near.Reactor;
-        var (allocated, turns, enters) = await On(reactor, async () =>
+        var (allocated, turns, enters) = await RunOn(reactor, async () =>
         {
             Signal done = new(reactor);
-            far.Owner = new Mirror();
-            Caller caller = new(done);
+            far.Owner = new EchoOwner();
+            PingOwner caller = new(done);
             near.Owner = caller;
             await caller.CallAsync(near, Echoes);
-            var (least, turns, enters) = (long.MaxValue, reactor.Turns, reactor.Enters);
+            var (min, turns, enters) = (long.MaxValue, reactor.TurnCount, reactor.SyscallCount);
             for (var round = 0; round < Rounds; round++)
             {
                 var before = GC.GetAllocatedBytesForCurrentThread();
                 await caller.CallAsync(near, Echoes);
-                least = Math.Min(least, caller.AllocatedAtEnd - before);
+                min = Math.Min(min, caller.AllocatedAtEnd - before);
             }
 
-            return (least, reactor.Turns - turns, reactor.Enters - enters);
+            return (min, reactor.TurnCount - turns, reactor.SyscallCount - enters);
         });
 
         // The async method that measures costs its own state machine, once.
         Assert.InRange(allocated, 0, 500 + (Echoes * AllocatedPerEcho));
         Assert.InRange(enters, 0, turns + 2);
-        await On(reactor, () =>
+        await RunOn(reactor, () =>
         {
             near.Close();
             far.Close();
@@ -129,19 +129,19 @@ public abstract partial class TransportTests
 
     private async Task<(Connection Near, Connection Far)> PairOnOneReactorAsync()
     {
-        var (listener, accepted) = ListenForTaking();
+        var (listener, accepted) = ListenWithQueue();
         while (true)
         {
-            var near = await On(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
+            var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
             var far = await accepted.TakeAsync();
             if (far.Reactor == near.Reactor)
                 return (near, far);
-            await On(near.Reactor, near.Close);
-            await On(far.Reactor, far.Close);
+            await RunOn(near.Reactor, near.Close);
+            await RunOn(far.Reactor, far.Close);
         }
     }
 
-    private sealed class Mirror : IConnectionOwner
+    private sealed class EchoOwner : IConnectionOwner
     {
         public void OnActivity(Connection connection)
         {
@@ -151,16 +151,16 @@ public abstract partial class TransportTests
         }
     }
 
-    private sealed class Caller(Signal done) : IConnectionOwner
+    private sealed class PingOwner(Signal done) : IConnectionOwner
     {
         private static readonly byte[] Message = new byte[100];
-        private int _left;
+        private int _remaining;
 
         internal long AllocatedAtEnd { get; private set; }
 
         internal ValueTask CallAsync(Connection connection, int rounds)
         {
-            _left = rounds;
+            _remaining = rounds;
             Send(connection);
             return done.WaitAsync();
         }
@@ -170,7 +170,7 @@ public abstract partial class TransportTests
             if (connection.Input.Length < Message.Length)
                 return;
             connection.Consume(Message.Length);
-            if (--_left > 0)
+            if (--_remaining > 0)
             {
                 Send(connection);
                 return;

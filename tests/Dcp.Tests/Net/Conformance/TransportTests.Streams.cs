@@ -15,10 +15,10 @@ public abstract partial class TransportTests
     public async Task Messages_come_back_from_an_echo(int size, int rounds)
     {
         var listener = Listen(Echo);
-        await On(FirstReactor, async () =>
+        await RunOn(FirstReactor, async () =>
         {
             var connection = await ConnectAsync(FirstReactor, listener.LocalEndPoint);
-            var activity = Own(connection);
+            var activity = AttachSignal(connection);
             for (var round = 0; round < rounds; round++)
             {
                 var sent = RandomBytes(size, round);
@@ -42,7 +42,7 @@ public abstract partial class TransportTests
         var size = seed == 1 ? 50_000_000 : 1 + random.Next(1 << random.Next(1, 25));
         var listener = Listen(Echo);
         var sent = RandomBytes(size, seed);
-        var received = await On(FirstReactor, async () =>
+        var received = await RunOn(FirstReactor, async () =>
         {
             Duplex duplex = new(await ConnectAsync(FirstReactor, listener.LocalEndPoint));
             var receiving = ReceiveAsync(duplex.Connection, duplex.Reads, size, new Random(seed));
@@ -61,40 +61,40 @@ public abstract partial class TransportTests
     {
         var (near, far) = await PairAsync();
         var (ending, other) = nearEnds ? (near, far) : (far, near);
-        var question = RandomBytes(300_000, 1);
-        var answer = RandomBytes(2_000_000, 2);
+        var request = RandomBytes(300_000, 1);
+        var response = RandomBytes(2_000_000, 2);
 
-        var asking = On(ending.Reactor, async () =>
+        var requesting = RunOn(ending.Reactor, async () =>
         {
-            var activity = Own(ending);
-            ending.Write(question);
+            var activity = AttachSignal(ending);
+            ending.Write(request);
             ending.ShutdownOutput();
-            var received = await ReceiveAsync(ending, activity, answer.Length + 1);
+            var received = await ReceiveAsync(ending, activity, response.Length + 1);
             Assert.True(ending.InputEnded);
             ending.Close();
             return received;
         });
-        var answering = On(other.Reactor, async () =>
+        var responding = RunOn(other.Reactor, async () =>
         {
-            var activity = Own(other);
-            var received = await ReceiveAsync(other, activity, question.Length + 1);
+            var activity = AttachSignal(other);
+            var received = await ReceiveAsync(other, activity, request.Length + 1);
             Assert.True(other.InputEnded);
             Assert.Equal(SocketError.Success, other.Error);
-            Assert.True(await SendAsync(other, activity, answer, new Random(3)));
+            Assert.True(await SendAsync(other, activity, response, new Random(3)));
             other.ShutdownOutput();
             other.Close();
             return received;
         });
 
-        Assert.Equal(question, await answering);
-        Assert.Equal(answer, await asking);
+        Assert.Equal(request, await responding);
+        Assert.Equal(response, await requesting);
     }
 
     [Fact]
     public async Task Bytes_written_into_spans_arrive_like_others()
     {
         var (near, far) = await PairAsync();
-        await On(near.Reactor, () =>
+        await RunOn(near.Reactor, () =>
         {
             for (var i = 0; i < 10_000; i++)
             {
@@ -106,9 +106,9 @@ public abstract partial class TransportTests
             near.Flush();
             near.Close();
         });
-        var received = await On(far.Reactor, async () =>
+        var received = await RunOn(far.Reactor, async () =>
         {
-            var bytes = await ReceiveAsync(far, Own(far), 10_001);
+            var bytes = await ReceiveAsync(far, AttachSignal(far), 10_001);
             far.Close();
             return bytes;
         });
@@ -117,25 +117,25 @@ public abstract partial class TransportTests
     }
 
     /// <summary>Number of simultaneous connections.</summary>
-    protected virtual int Many => 1000;
+    protected virtual int ConcurrentConnections => 1000;
 
     [Fact]
     public async Task Many_connections_talk_at_once()
     {
         FileLimit.Raise();
-        var listener = Listen(Echo, new ListenSettings { Backlog = 2 * Many });
-        await On(FirstReactor, async () =>
+        var listener = Listen(Echo, new ListenSettings { Backlog = 2 * ConcurrentConnections });
+        await RunOn(FirstReactor, async () =>
         {
-            List<Task> talks = [];
-            for (var i = 0; i < Many; i++)
-                talks.Add(TalkAsync(i));
-            await Task.WhenAll(talks);
+            List<Task> sessions = [];
+            for (var i = 0; i < ConcurrentConnections; i++)
+                sessions.Add(RunSessionAsync(i));
+            await Task.WhenAll(sessions);
         });
 
-        async Task TalkAsync(int index)
+        async Task RunSessionAsync(int index)
         {
             var connection = await ConnectAsync(FirstReactor, listener.LocalEndPoint);
-            var activity = Own(connection);
+            var activity = AttachSignal(connection);
             for (var round = 0; round < 5; round++)
             {
                 var sent = RandomBytes(1 + ((index * 37) % 5000), index + round);

@@ -15,7 +15,7 @@ public abstract partial class TransportTests : IAsyncLifetime
 
     protected Transport Transport => _transport!;
 
-    protected HastyTime Clock { get; } = new();
+    protected OffsetTime Clock { get; } = new();
 
     /// <summary>Another reactor than the first where there is one.</summary>
     protected Reactor LastReactor => Transport.Reactors[^1];
@@ -54,14 +54,14 @@ public abstract partial class TransportTests : IAsyncLifetime
     }
 
     /// <summary>A listener whose accepted connections wait to be taken, one by one.</summary>
-    protected (Listener Listener, Accepted Accepted) ListenForTaking(ListenSettings? settings = null)
+    protected (Listener Listener, AcceptQueue Accepted) ListenWithQueue(ListenSettings? settings = null)
     {
-        Accepted accepted = new();
+        AcceptQueue accepted = new();
         return (Listen(accepted.Add, settings), accepted);
     }
 
     /// <summary>Runs an async method on a reactor. The task ends when it does.</summary>
-    protected static Task<T> On<T>(Reactor reactor, Func<Task<T>> method)
+    protected static Task<T> RunOn<T>(Reactor reactor, Func<Task<T>> method)
     {
         TaskCompletionSource<T> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reactor.Post(() => _ = RunAsync());
@@ -80,15 +80,16 @@ public abstract partial class TransportTests : IAsyncLifetime
         }
     }
 
-    protected static Task On(Reactor reactor, Func<Task> method) => On(reactor, async () =>
+    protected static Task RunOn(Reactor reactor, Func<Task> method) => RunOn(reactor, async () =>
         {
             await method();
             return true;
         });
 
-    protected static Task<T> On<T>(Reactor reactor, Func<T> function) => On(reactor, () => Task.FromResult(function()));
+    protected static Task<T> RunOn<T>(Reactor reactor, Func<T> function) =>
+        RunOn(reactor, () => Task.FromResult(function()));
 
-    protected static Task On(Reactor reactor, Action action) => On(reactor, () =>
+    protected static Task RunOn(Reactor reactor, Action action) => RunOn(reactor, () =>
         {
             action();
             return Task.CompletedTask;
@@ -119,8 +120,8 @@ public abstract partial class TransportTests : IAsyncLifetime
             connections = rented = 0;
             foreach (var reactor in Transport.Reactors)
             {
-                connections += await On(reactor, () => reactor.Connections);
-                rented += await On(reactor, () => reactor.Blocks.Rented);
+                connections += await RunOn(reactor, () => reactor.ConnectionCount);
+                rented += await RunOn(reactor, () => reactor.Blocks.RentedCount);
             }
 
             if (connections == 0 && rented == 0)

@@ -12,7 +12,7 @@ public sealed class UnixSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task The_file_is_there_while_somebody_listens(TransportKind kind)
+    public async Task The_file_exists_while_the_socket_listens(TransportKind kind)
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
         var endPoint = UnixSockets.NewFile();
@@ -27,7 +27,7 @@ public sealed class UnixSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_file_that_nobody_listens_on_is_replaced(TransportKind kind)
+    public async Task A_stale_socket_file_is_replaced(TransportKind kind)
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
         var endPoint = UnixSockets.NewFile();
@@ -42,7 +42,7 @@ public sealed class UnixSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_file_that_is_no_socket_is_left_alone(TransportKind kind)
+    public async Task A_file_that_is_no_socket_is_not_touched(TransportKind kind)
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, Reactors = 1 });
         var endPoint = UnixSockets.NewFile();

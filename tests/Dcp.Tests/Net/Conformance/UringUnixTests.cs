@@ -8,7 +8,7 @@ public sealed class UringUnixTests : TransportTests
 {
     protected override bool AbortIsReset => false;
 
-    protected override int MostInput => Connection.InputLimit + UringReactor.MostReceived;
+    protected override int MaxInput => Connection.MaxUnreadBytes + UringReactor.MaxReceivedPerTurn;
 
     protected override Transport CreateTransport() => TransportKinds.UringOrSkip(reactors: 2, Clock);
 

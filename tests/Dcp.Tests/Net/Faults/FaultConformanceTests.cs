@@ -14,7 +14,7 @@ public sealed class FaultConformanceTests : TransportTests
     private MemoryTransport? _memory;
 
     /// <summary>The connection below may be full up to its own limit, and accept one more block.</summary>
-    protected override int MostUnsent => (2 * Connection.HighWater) + (64 * 1024);
+    protected override int MaxUnsent => (2 * Connection.HighWaterMark) + (64 * 1024);
 
     protected override Transport CreateTransport() =>
         new FaultTransport(_memory = MemoryConformanceTests.Start(Clock), _ => SmallReads);
@@ -24,7 +24,7 @@ public sealed class FaultConformanceTests : TransportTests
     protected override IDisposable NewBlackHole(out EndPoint endPoint)
     {
         endPoint = new IPEndPoint(IPAddress.Parse("192.0.2.1"), 1);
-        _memory!.Swallow(endPoint);
+        _memory!.Blackhole(endPoint);
         return new MemoryStream();
     }
 }

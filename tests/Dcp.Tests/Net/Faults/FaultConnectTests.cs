@@ -8,7 +8,7 @@ namespace Dcp.Tests.Net.Faults;
 
 public sealed class FaultConnectTests : IAsyncDisposable
 {
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     private readonly MemoryTransport _memory = new();
@@ -19,9 +19,11 @@ public sealed class FaultConnectTests : IAsyncDisposable
     private void Start(FaultPlan plan)
     {
         FaultTransport transport = new(_memory, _ => plan);
-        MemoryPeer.Listen(_memory, Somewhere, peer => peer.Activity = _ => peer.Write(peer.Take(peer.Available)));
+        MemoryPeer.Listen(_memory, ServerEndPoint, peer =>
+            peer.Activity = _ => peer.Write(peer.ReadBuffered(peer.Available))
+        );
         async Task ConnectAsync() =>
-            _result = await transport.Reactors[0].ConnectAsync(Somewhere, SocketSettings.Default, Timeout);
+            _result = await transport.Reactors[0].ConnectAsync(ServerEndPoint, SocketSettings.Default, Timeout);
         transport.Reactors[0].Post(() => _ = ConnectAsync());
         _memory.Run();
     }
@@ -46,7 +48,7 @@ public sealed class FaultConnectTests : IAsyncDisposable
         Assert.Null(_result);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(SocketError.TimedOut, _result?.Error);
-        Assert.Equal(0, _memory.Reactors[0].Connections);
+        Assert.Equal(0, _memory.Reactors[0].ConnectionCount);
     }
 
     [Fact]
@@ -54,13 +56,13 @@ public sealed class FaultConnectTests : IAsyncDisposable
     {
         Start(new FaultPlan { ConnectDelay = TimeSpan.FromMilliseconds(10), ReadSize = 1 });
         _memory.Advance(TimeSpan.FromMilliseconds(10));
-        Recorder recorder = new();
-        recorder.Own(_result!.Value.Connection!);
+        RecordingOwner recorder = new();
+        recorder.Attach(_result!.Value.Connection!);
         recorder.Write("echo"u8);
         _memory.Run();
         Assert.Equal("echo", recorder.Text);
         Assert.Equal(4, recorder.Pieces.Count);
-        recorder.Do(connection => connection.Close());
+        recorder.RunOnReactor(connection => connection.Close());
         _memory.Run();
         Sessions.AssertNothingLeft(_memory);
     }

@@ -6,9 +6,9 @@ namespace Dcp.Tests.Net.Faults;
 /// <summary>A connection with the faults of its <see cref="FaultPlan"/>.</summary>
 public sealed class FaultConnection : WrappedConnection
 {
-    private readonly DelayLine _inputLine = new();
-    private readonly FaultAlarm _alarm;
-    private readonly FaultGate _gate;
+    private readonly DelayQueue _inputQueue = new();
+    private readonly FaultTimer _timer;
+    private readonly FaultOutput _output;
     private readonly long _cutAt;
     private long _received;
     private long? _endDue;
@@ -18,40 +18,40 @@ public sealed class FaultConnection : WrappedConnection
         : base(inner)
     {
         Plan = plan;
-        _alarm = new FaultAlarm(Look);
-        _gate = new FaultGate(inner, plan, Cut);
+        _timer = new FaultTimer(Pump);
+        _output = new FaultOutput(inner, plan, Cut);
         _cutAt = plan.CutAfter is { } age ? Reactor.Clock.GetTimestamp() + Reactor.ToTicks(age) : long.MaxValue;
-        SetAlarm();
+        SetTimer();
     }
 
     public FaultPlan Plan { get; }
 
     private protected override SocketError Failure => _cut != SocketError.Success ? _cut : Inner.Error;
 
-    private protected override long UnsentBelow => _gate.Waiting + Inner.Unsent;
+    private protected override long InnerUnsentBytes => _output.Waiting + Inner.UnsentBytes;
 
     private bool IsBroken => Failure != SocketError.Success;
 
     /// <summary>Notes the time of arrival for new input, and passes on output that has waited long enough.</summary>
-    private protected override void Observe()
+    private protected override void BeforePump()
     {
         var now = Reactor.Clock.GetTimestamp();
         if (now >= _cutAt)
             Cut();
         if (!Inner.IsClosed)
         {
-            var arrived = Inner.Input.Length - _inputLine.Length;
+            var arrived = Inner.Input.Length - _inputQueue.Length;
             if (arrived > 0)
-                _inputLine.Add(now + Reactor.ToTicks(Plan.InputDelay), arrived);
+                _inputQueue.Add(now + Reactor.ToTicks(Plan.InputDelay), arrived);
             if (Inner.InputEnded || Inner.Error != SocketError.Success)
                 _endDue ??= now + Reactor.ToTicks(Plan.InputDelay);
-            _inputLine.Due(now);
-            _gate.Move(Reactor, now);
+            _inputQueue.GetDueBytes(now);
+            _output.FlushDue(Reactor, now);
         }
 
-        if (IsReleased && _gate.Waiting == 0)
+        if (IsReleased && _output.Waiting == 0)
             Inner.Close();
-        SetAlarm();
+        SetTimer();
     }
 
     private protected override bool Pull()
@@ -63,16 +63,16 @@ public sealed class FaultConnection : WrappedConnection
         }
 
         var now = Reactor.Clock.GetTimestamp();
-        var ready = Math.Min(_inputLine.Due(now), Left(Plan.EndInputAfter));
+        var ready = Math.Min(_inputQueue.GetDueBytes(now), GetRemaining(Plan.EndInputAfter));
         if (ready > 0)
         {
             DeliverInput(Plan.ReadSize > 0 ? Math.Min(ready, Plan.ReadSize) : ready);
             return true;
         }
 
-        if (Left(Plan.EndInputAfter) == 0)
+        if (GetRemaining(Plan.EndInputAfter) == 0)
             DeliverEnd();
-        else if (_inputLine.Length == 0 && _endDue <= now)
+        else if (_inputQueue.Length == 0 && _endDue <= now)
             DeliverInnerEnd();
         return false;
     }
@@ -81,56 +81,56 @@ public sealed class FaultConnection : WrappedConnection
     {
         if (IsBroken)
             return -1;
-        var taken = _gate.Accept(Reactor, bytes.Span, Reactor.Clock.GetTimestamp());
-        SetAlarm();
+        var taken = _output.Accept(Reactor, bytes.Span, Reactor.Clock.GetTimestamp());
+        SetTimer();
         return taken;
     }
 
-    private protected override void ShutdownSend() => _gate.End();
+    private protected override void ShutdownSend() => _output.End();
 
     private protected override void ReleaseInner(bool aborted)
     {
         if (aborted || IsBroken)
         {
-            _gate.Drop(Reactor);
+            _output.Drop(Reactor);
             Inner.Abort();
         }
-        else if (_gate.Waiting == 0)
+        else if (_output.Waiting == 0)
         {
             Inner.Close();
         }
         else
         {
             // Waiting output is still sent, as long as a closing connection waits for its reader.
-            Reactor.Schedule(Linger, () =>
+            Reactor.Schedule(LingerTimeout, () =>
             {
-                _gate.Drop(Reactor);
+                _output.Drop(Reactor);
                 Inner.Abort();
             });
         }
 
-        SetAlarm();
+        SetTimer();
     }
 
-    private protected override void Detach() => _alarm.Cancel();
+    private protected override void Detach() => _timer.Cancel();
 
     private protected override void Attach()
     {
         base.Attach();
-        LookSoon();
+        SchedulePump();
     }
 
     private void DeliverInput(int count)
     {
         if (Plan.CutAfterInput is not null)
-            count = Math.Min(count, Left(Plan.CutAfterInput));
+            count = Math.Min(count, GetRemaining(Plan.CutAfterInput));
         _received += count;
-        _inputLine.Remove(count);
+        _inputQueue.Remove(count);
         if (count > 0)
             Deliver(Inner.Input[..count]);
         if (!Inner.IsClosed)
             Inner.Consume(count);
-        if (Left(Plan.CutAfterInput) == 0)
+        if (GetRemaining(Plan.CutAfterInput) == 0)
             Cut();
     }
 
@@ -142,7 +142,7 @@ public sealed class FaultConnection : WrappedConnection
             DeliverEnd();
     }
 
-    private int Left(long? limit) =>
+    private int GetRemaining(long? limit) =>
         limit is { } bytes ? (int)Math.Clamp(bytes - _received, 0, int.MaxValue) : int.MaxValue;
 
     /// <summary>Breaks both ends, as if the network or a firewall had done it.</summary>
@@ -151,26 +151,26 @@ public sealed class FaultConnection : WrappedConnection
         if (IsBroken || IsReleased)
             return;
         _cut = SocketError.ConnectionReset;
-        _gate.Drop(Reactor);
+        _output.Drop(Reactor);
         Inner.Abort();
-        LookSoon();
+        SchedulePump();
     }
 
-    private void SetAlarm()
+    private void SetTimer()
     {
         if (Inner.IsClosed)
         {
-            _alarm.Cancel();
+            _timer.Cancel();
             return;
         }
 
         var now = Reactor.Clock.GetTimestamp();
-        var due = Math.Min(_inputLine.NextDue ?? long.MaxValue, _gate.NextDue(now));
+        var due = Math.Min(_inputQueue.NextDue ?? long.MaxValue, _output.NextDue(now));
         if (_endDue is { } end && end > now)
             due = Math.Min(due, end);
         if (_cutAt > now)
             due = Math.Min(due, _cutAt);
         if (due != long.MaxValue)
-            _alarm.Set(Reactor, due);
+            _timer.Set(Reactor, due);
     }
 }

@@ -59,55 +59,55 @@ public sealed record FaultPlan
         Random random = new(seed);
         var plan = None with { Seed = seed };
         for (var n = random.Next(3); n > 0; n--)
-            plan = Worsen(plan, random);
+            plan = AddRandomFault(plan, random);
         return plan;
     }
 
     public override string ToString()
     {
-        List<string> troubles = [];
-        void Say(bool happens, FormattableString what)
+        List<string> faults = [];
+        void AddIf(bool condition, FormattableString description)
         {
-            if (happens)
-                troubles.Add(what.ToString(CultureInfo.InvariantCulture));
+            if (condition)
+                faults.Add(description.ToString(CultureInfo.InvariantCulture));
         }
 
-        Say(ConnectDelay > TimeSpan.Zero, $"connects {ConnectDelay.TotalMilliseconds} ms later");
-        Say(ConnectError != SocketError.Success, $"connect fails with {ConnectError}");
-        Say(InputDelay > TimeSpan.Zero, $"input {InputDelay.TotalMilliseconds} ms later");
-        Say(OutputDelay > TimeSpan.Zero, $"output {OutputDelay.TotalMilliseconds} ms later");
-        Say(ReadSize > 0, $"reads of {ReadSize}");
-        Say(CutAfterInput is not null, $"cut after {CutAfterInput} bytes in");
-        Say(CutAfterOutput is not null, $"cut after {CutAfterOutput} bytes out");
-        Say(CutAfter is not null, $"cut after {CutAfter?.TotalMilliseconds} ms");
-        Say(EndInputAfter is not null, $"input ends after {EndInputAfter} bytes");
-        Say(EndOutputAfter is not null, $"output ends after {EndOutputAfter} bytes");
-        Say(StallOutputAfter is not null, $"output stalls after {StallOutputAfter} bytes");
-        Say(StallOutputAfter is not null && StallFor >= TimeSpan.Zero, $"for {StallFor.TotalMilliseconds} ms");
-        var all = troubles.Count == 0 ? "no faults" : string.Join(", ", troubles);
+        AddIf(ConnectDelay > TimeSpan.Zero, $"connects {ConnectDelay.TotalMilliseconds} ms later");
+        AddIf(ConnectError != SocketError.Success, $"connect fails with {ConnectError}");
+        AddIf(InputDelay > TimeSpan.Zero, $"input {InputDelay.TotalMilliseconds} ms later");
+        AddIf(OutputDelay > TimeSpan.Zero, $"output {OutputDelay.TotalMilliseconds} ms later");
+        AddIf(ReadSize > 0, $"reads of {ReadSize}");
+        AddIf(CutAfterInput is not null, $"cut after {CutAfterInput} bytes in");
+        AddIf(CutAfterOutput is not null, $"cut after {CutAfterOutput} bytes out");
+        AddIf(CutAfter is not null, $"cut after {CutAfter?.TotalMilliseconds} ms");
+        AddIf(EndInputAfter is not null, $"input ends after {EndInputAfter} bytes");
+        AddIf(EndOutputAfter is not null, $"output ends after {EndOutputAfter} bytes");
+        AddIf(StallOutputAfter is not null, $"output stalls after {StallOutputAfter} bytes");
+        AddIf(StallOutputAfter is not null && StallFor >= TimeSpan.Zero, $"for {StallFor.TotalMilliseconds} ms");
+        var all = faults.Count == 0 ? "no faults" : string.Join(", ", faults);
         return Seed is { } seed ? string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {all}") : all;
     }
 
-    private static FaultPlan Worsen(FaultPlan plan, Random random)
+    private static FaultPlan AddRandomFault(FaultPlan plan, Random random)
     {
-        TimeSpan Soon() => TimeSpan.FromMilliseconds(random.Next(1, 50));
-        long Early() => random.Next(2) == 0 ? random.Next(64) : random.Next(20_000);
+        TimeSpan NextDelay() => TimeSpan.FromMilliseconds(random.Next(1, 50));
+        long NextOffset() => random.Next(2) == 0 ? random.Next(64) : random.Next(20_000);
         return random.Next(11) switch
         {
-            0 => plan with { ConnectDelay = Soon(), ConnectError = SocketError.ConnectionRefused },
+            0 => plan with { ConnectDelay = NextDelay(), ConnectError = SocketError.ConnectionRefused },
             1 => plan with { ConnectDelay = TimeSpan.FromSeconds(random.Next(1, 60)) },
-            2 => plan with { InputDelay = Soon() },
-            3 => plan with { OutputDelay = Soon() },
+            2 => plan with { InputDelay = NextDelay() },
+            3 => plan with { OutputDelay = NextDelay() },
             4 => plan with { ReadSize = random.Next(2) == 0 ? 1 : random.Next(1, 100) },
-            5 => plan with { CutAfterInput = Early() },
-            6 => plan with { CutAfterOutput = Early() },
+            5 => plan with { CutAfterInput = NextOffset() },
+            6 => plan with { CutAfterOutput = NextOffset() },
             7 => plan with { CutAfter = TimeSpan.FromMilliseconds(random.Next(1, 5000)) },
-            8 => plan with { EndInputAfter = Early() },
-            9 => plan with { EndOutputAfter = Early() },
+            8 => plan with { EndInputAfter = NextOffset() },
+            9 => plan with { EndOutputAfter = NextOffset() },
             _ => plan with
             {
-                StallOutputAfter = Early(),
-                StallFor = random.Next(2) == 0 ? Timeout.InfiniteTimeSpan : Soon(),
+                StallOutputAfter = NextOffset(),
+                StallFor = random.Next(2) == 0 ? Timeout.InfiniteTimeSpan : NextDelay(),
             },
         };
     }

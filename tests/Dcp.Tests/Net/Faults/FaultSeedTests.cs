@@ -8,18 +8,18 @@ namespace Dcp.Tests.Net.Faults;
 
 public sealed class FaultSeedTests
 {
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     /// <summary>
     /// Echoing sessions behind random faults; whatever happens, nothing is left at the end, and every byte that comes
     /// is right.
     /// </summary>
-    private static (ulong Fingerprint, string Plans) Play(int seed)
+    private static (ulong Fingerprint, string Plans) RunScenario(int seed)
     {
         MemoryTransport memory = new(new MemorySettings { Reactors = 2, Seed = seed });
         FaultTransport transport = new(memory, seed);
-        transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
-        var peers = Enumerable.Range(0, 6).Select(_ => MemoryPeer.Connect(memory, Somewhere)).ToArray();
+        transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
+        var peers = Enumerable.Range(0, 6).Select(_ => MemoryPeer.Connect(memory, ServerEndPoint)).ToArray();
         var sent = new byte[30_000];
         new Random(seed).NextBytes(sent);
         foreach (var peer in peers)
@@ -27,8 +27,8 @@ public sealed class FaultSeedTests
         memory.Advance(TimeSpan.FromSeconds(10));
         foreach (var peer in peers)
         {
-            var came = peer.ReadAll();
-            Assert.True(came.AsSpan().SequenceEqual(sent.AsSpan(0, came.Length)), transport.Describe());
+            var received = peer.ReadAll();
+            Assert.True(received.AsSpan().SequenceEqual(sent.AsSpan(0, received.Length)), transport.Describe());
             peer.Close();
         }
 
@@ -39,14 +39,14 @@ public sealed class FaultSeedTests
 
     [Fact]
     public void After_random_faults_nothing_is_left_open_and_all_data_is_correct() =>
-        Gen.Int.Seeded().Sample(seed => Play(seed), iter: 100, threads: 1);
+        Gen.Int.Seeded().Sample(seed => RunScenario(seed), iter: 100, threads: 1);
 
     [Fact]
     public void The_same_seed_brings_the_same_faults_and_the_same_run() =>
-        Gen.Int.Seeded().Sample(seed => Assert.Equal(Play(seed), Play(seed)), iter: 10, threads: 1);
+        Gen.Int.Seeded().Sample(seed => Assert.Equal(RunScenario(seed), RunScenario(seed)), iter: 10, threads: 1);
 
     [Fact]
-    public void A_plan_says_what_it_does()
+    public void A_plan_reports_what_it_does()
     {
         Assert.Equal("no faults", FaultPlan.None.ToString());
         Assert.Equal(

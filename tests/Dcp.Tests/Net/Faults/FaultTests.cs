@@ -9,15 +9,15 @@ namespace Dcp.Tests.Net.Faults;
 /// <summary>Each fault on a connection in memory, where it shows to the byte and to the millisecond.</summary>
 public sealed class FaultTests : IAsyncDisposable
 {
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     private readonly MemoryTransport _memory = new();
-    private readonly Recorder _accepted = new();
+    private readonly RecordingOwner _accepted = new();
     private FaultPlan _plan = FaultPlan.None;
 
     public async ValueTask DisposeAsync()
     {
-        Assert.Equal(0, _memory.Reactors.Sum(reactor => reactor.Blocks.Rented));
+        Assert.Equal(0, _memory.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
         await _memory.DisposeAsync();
     }
 
@@ -25,16 +25,16 @@ public sealed class FaultTests : IAsyncDisposable
     {
         _plan = plan;
         FaultTransport transport = new(_memory, _ => _plan);
-        transport.Listen(Somewhere, ListenSettings.Default, _accepted.Own);
-        return MemoryPeer.Connect(_memory, Somewhere);
+        transport.Listen(ServerEndPoint, ListenSettings.Default, _accepted.Attach);
+        return MemoryPeer.Connect(_memory, ServerEndPoint);
     }
 
-    private void Settle(params MemoryPeer[] peers)
+    private void CloseAndAssertClean(params MemoryPeer[] peers)
     {
         foreach (var peer in peers)
             peer.Close();
-        _accepted.Do(connection => connection.Close());
-        _memory.Advance(Connection.Linger * 2);
+        _accepted.RunOnReactor(connection => connection.Close());
+        _memory.Advance(Connection.LingerTimeout * 2);
         Sessions.AssertNothingLeft(_memory);
     }
 
@@ -43,11 +43,11 @@ public sealed class FaultTests : IAsyncDisposable
     {
         var peer = Connect(FaultPlan.None);
         Assert.IsNotType<FaultConnection>(_accepted.Connection);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
-    public void Input_comes_as_late_as_said_and_in_order()
+    public void Input_arrives_after_its_delay_and_in_order()
     {
         var peer = Connect(new FaultPlan { InputDelay = TimeSpan.FromMilliseconds(10) });
         peer.Write("first ");
@@ -64,17 +64,17 @@ public sealed class FaultTests : IAsyncDisposable
         _memory.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal("first second", _accepted.Text);
         Assert.True(_accepted.Connection.InputEnded);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
-    public void Output_leaves_as_late_as_said_and_a_close_waits_for_it()
+    public void Output_is_sent_after_its_delay_and_a_close_waits_for_it()
     {
         var peer = Connect(new FaultPlan { OutputDelay = TimeSpan.FromMilliseconds(10) });
         _accepted.Write("good "u8);
         _memory.Advance(TimeSpan.FromMilliseconds(4));
         _accepted.Write("bye"u8);
-        _accepted.Do(connection => connection.Close());
+        _accepted.RunOnReactor(connection => connection.Close());
         _memory.Advance(TimeSpan.FromMilliseconds(5));
         Assert.Equal(0, peer.Available);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
@@ -82,21 +82,21 @@ public sealed class FaultTests : IAsyncDisposable
         _memory.Advance(TimeSpan.FromMilliseconds(4));
         Assert.Equal("bye"u8, peer.ReadAll());
         Assert.True(peer.Ended);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
-    public void A_delayed_line_is_bounded()
+    public void The_delay_queue_is_bounded()
     {
         var peer = Connect(new FaultPlan { OutputDelay = TimeSpan.FromSeconds(1) });
         _accepted.Write(new byte[200_000]);
         _memory.Run();
         Assert.True(_accepted.Connection.IsCongested);
-        Assert.Equal(200_000, _accepted.Connection.Unsent);
+        Assert.Equal(200_000, _accepted.Connection.UnsentBytes);
         _memory.Advance(TimeSpan.FromSeconds(4));
         Assert.Equal(200_000, peer.Available);
-        Assert.Equal(0, _accepted.Connection.Unsent);
-        Settle(peer);
+        Assert.Equal(0, _accepted.Connection.UnsentBytes);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class FaultTests : IAsyncDisposable
         _memory.Run();
         Assert.Equal("seven..", _accepted.Text);
         Assert.Equal([1, 1, 1, 1, 1, 1, 1], _accepted.Pieces);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class FaultTests : IAsyncDisposable
         Assert.Equal("12345", _accepted.Text);
         Assert.Equal(SocketError.ConnectionReset, _accepted.Connection.Error);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class FaultTests : IAsyncDisposable
         Assert.Equal("12345"u8, peer.ReadAll());
         Assert.Equal(SocketError.ConnectionReset, _accepted.Connection.Error);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class FaultTests : IAsyncDisposable
         _memory.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(SocketError.ConnectionReset, _accepted.Connection.Error);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class FaultTests : IAsyncDisposable
         Assert.True(_accepted.Connection.InputEnded);
         _accepted.Write("still here"u8);
         Assert.Equal("still here"u8, peer.ReadAll());
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Theory]
@@ -170,11 +170,11 @@ public sealed class FaultTests : IAsyncDisposable
         peer.Write("go on");
         _memory.Run();
         Assert.Equal("go on", _accepted.Text);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
-    public void A_stalled_reader_congests_the_writer_until_it_goes_on()
+    public void A_stalled_reader_congests_the_writer_until_it_continues()
     {
         var peer = Connect(new FaultPlan { StallOutputAfter = 1000, StallFor = TimeSpan.FromSeconds(2) });
         _accepted.Write(new byte[100_000]);
@@ -185,19 +185,19 @@ public sealed class FaultTests : IAsyncDisposable
         _memory.Advance(TimeSpan.FromSeconds(0.1));
         Assert.Equal(99_000, peer.ReadAll().Length);
         Assert.False(_accepted.Connection.IsCongested);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
-    public void A_reader_that_stalls_for_ever_costs_a_closing_connection_its_linger_time()
+    public void A_reader_that_stalls_forever_costs_a_closing_connection_its_linger_time()
     {
         var peer = Connect(new FaultPlan { StallOutputAfter = 0 });
         _accepted.Write("never"u8);
-        _accepted.Do(connection => connection.Close());
-        _memory.Advance(Connection.Linger);
+        _accepted.RunOnReactor(connection => connection.Close());
+        _memory.Advance(Connection.LingerTimeout);
         Assert.Equal(0, peer.Available);
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
-        Settle(peer);
+        CloseAndAssertClean(peer);
     }
 
     [Fact]
@@ -209,26 +209,26 @@ public sealed class FaultTests : IAsyncDisposable
             InputDelay = TimeSpan.FromMilliseconds(10),
             ReadSize = 1,
         });
-        transport.Listen(Somewhere, ListenSettings.Default, _accepted.Own);
-        var peer = MemoryPeer.Connect(memory, Somewhere);
+        transport.Listen(ServerEndPoint, ListenSettings.Default, _accepted.Attach);
+        var peer = MemoryPeer.Connect(memory, ServerEndPoint);
         peer.Write("on the way");
         memory.Run();
         var from = _accepted.Connection.Reactor;
         var target = memory.Reactors[1 - from.Index];
         Reactor? arrivedOn = null;
-        _accepted.Do(connection => connection.MoveTo(target, moved =>
+        _accepted.RunOnReactor(connection => connection.MoveTo(target, moved =>
             {
                 arrivedOn = Reactor.Current;
-                _accepted.Own(moved);
+                _accepted.Attach(moved);
             }));
         memory.Run();
         Assert.Same(target, arrivedOn);
         Assert.Equal("", _accepted.Text);
         memory.Advance(TimeSpan.FromMilliseconds(10));
         Assert.Equal("on the way", _accepted.Text);
-        Assert.Equal((0, 1), (from.Connections, target.Connections));
+        Assert.Equal((0, 1), (from.ConnectionCount, target.ConnectionCount));
         peer.Close();
-        _accepted.Do(connection => connection.Close());
+        _accepted.RunOnReactor(connection => connection.Close());
         memory.Run();
         Sessions.AssertNothingLeft(memory);
     }

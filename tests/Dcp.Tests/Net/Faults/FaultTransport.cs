@@ -13,12 +13,12 @@ namespace Dcp.Tests.Net.Faults;
 public sealed class FaultTransport : Transport
 {
     private readonly Transport _inner;
-    private readonly Func<FaultSubject, FaultPlan> _choose;
+    private readonly Func<FaultConnectionInfo, FaultPlan> _choose;
     private readonly ConcurrentQueue<string> _plans = new();
     private int _count = -1;
 
     /// <param name="choose">Returns the plan for a connection. Called on its reactor.</param>
-    public FaultTransport(Transport inner, Func<FaultSubject, FaultPlan> choose)
+    public FaultTransport(Transport inner, Func<FaultConnectionInfo, FaultPlan> choose)
     {
         _inner = inner;
         _choose = choose;
@@ -37,13 +37,15 @@ public sealed class FaultTransport : Transport
     /// <summary>The plans so far, one per line, for a failing test's message. Any thread.</summary>
     public string Describe() => string.Join(Environment.NewLine, _plans);
 
-    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> accepted) =>
+    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
         _inner.Listen(endPoint, settings, connection =>
         {
-            var plan = Choose(new FaultSubject(Interlocked.Increment(ref _count), true, connection.RemoteEndPoint));
+            var plan = Choose(
+                new FaultConnectionInfo(Interlocked.Increment(ref _count), true, connection.RemoteEndPoint)
+            );
             var decorated = Decorate(connection, plan);
-            accepted(decorated);
-            decorated.Receive();
+            onAccepted(decorated);
+            decorated.EnsureReceiving();
         });
 
     public override async ValueTask DisposeAsync()
@@ -56,7 +58,7 @@ public sealed class FaultTransport : Transport
     private static Connection Decorate(Connection connection, FaultPlan plan) =>
         plan with { Seed = null } == FaultPlan.None ? connection : new FaultConnection(connection, plan);
 
-    private static Task PassAsync(Reactor reactor, TimeSpan time)
+    private static Task DelayAsync(Reactor reactor, TimeSpan time)
     {
         TaskCompletionSource passed = new();
         reactor.Schedule(time, passed.SetResult);
@@ -70,11 +72,11 @@ public sealed class FaultTransport : Transport
         TimeSpan timeout
     )
     {
-        var plan = Choose(new FaultSubject(Interlocked.Increment(ref _count), false, endPoint));
+        var plan = Choose(new FaultConnectionInfo(Interlocked.Increment(ref _count), false, endPoint));
         if (plan.ConnectDelay > TimeSpan.Zero)
         {
             var late = timeout > TimeSpan.Zero && plan.ConnectDelay >= timeout;
-            await PassAsync(reactor, late ? timeout : plan.ConnectDelay);
+            await DelayAsync(reactor, late ? timeout : plan.ConnectDelay);
             if (late)
                 return ConnectResult.Failed(SocketError.TimedOut);
         }
@@ -89,11 +91,11 @@ public sealed class FaultTransport : Transport
         if (result.Connection is not { } connection)
             return result;
         var decorated = Decorate(connection, plan);
-        decorated.Receive();
+        decorated.EnsureReceiving();
         return ConnectResult.Connected(decorated);
     }
 
-    private FaultPlan Choose(FaultSubject subject)
+    private FaultPlan Choose(FaultConnectionInfo subject)
     {
         var plan = _choose(subject);
         _plans.Enqueue($"{subject.Number} {(subject.IsAccepted ? "from" : "to")} {subject.EndPoint}: {plan}");

@@ -17,7 +17,7 @@ public sealed class MemoryConformanceTests : TransportTests
     protected override IDisposable NewBlackHole(out EndPoint endPoint)
     {
         endPoint = new IPEndPoint(IPAddress.Parse("192.0.2.1"), 1);
-        _memory!.Swallow(endPoint);
+        _memory!.Blackhole(endPoint);
         return new MemoryStream();
     }
 

@@ -7,10 +7,10 @@ namespace Dcp.Tests.Net.Memory;
 
 public sealed class MemoryDeterminismTests
 {
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     /// <summary>Several clients through echoing sessions that move between reactors now and then.</summary>
-    private static (ulong Fingerprint, string Trace) Play(int? seed)
+    private static (ulong Fingerprint, string Trace) RunScenario(int? seed)
     {
         MemoryTransport transport = new(
             new MemorySettings
@@ -38,7 +38,7 @@ public sealed class MemoryDeterminismTests
                 connection.Consume(connection.Input.Length);
                 connection.Flush();
                 await connection.Reactor.OffloadAsync(() => 0);
-                if (connection.Unsent > 0 || connection.IsClosed)
+                if (connection.UnsentBytes > 0 || connection.IsClosed)
                     continue;
                 connection.MoveTo(transport.Reactors[(connection.Reactor.Index + 1) % 3], moved =>
                     _ = ServeAsync(moved, name)
@@ -50,8 +50,8 @@ public sealed class MemoryDeterminismTests
         }
 
         var served = 0;
-        transport.Listen(Somewhere, ListenSettings.Default, connection => _ = ServeAsync(connection, served++));
-        var peers = Enumerable.Range(0, 5).Select(_ => MemoryPeer.Connect(transport, Somewhere)).ToArray();
+        transport.Listen(ServerEndPoint, ListenSettings.Default, connection => _ = ServeAsync(connection, served++));
+        var peers = Enumerable.Range(0, 5).Select(_ => MemoryPeer.Connect(transport, ServerEndPoint)).ToArray();
         for (var round = 0; round < 4; round++)
         {
             for (var i = 0; i < peers.Length; i++)
@@ -74,15 +74,15 @@ public sealed class MemoryDeterminismTests
 
     [Fact]
     public void The_same_seed_gives_the_same_run() =>
-        Gen.Int.Seeded().Sample(seed => Assert.Equal(Play(seed), Play(seed)), iter: 20, threads: 1);
+        Gen.Int.Seeded().Sample(seed => Assert.Equal(RunScenario(seed), RunScenario(seed)), iter: 20, threads: 1);
 
     [Fact]
-    public void Without_a_seed_runs_are_the_same() => Assert.Equal(Play(null), Play(null));
+    public void Without_a_seed_runs_are_the_same() => Assert.Equal(RunScenario(null), RunScenario(null));
 
     [Fact]
     public void Different_seeds_give_different_runs()
     {
-        var runs = Enumerable.Range(0, 20).Select(seed => Play(seed).Trace).Distinct().Count();
+        var runs = Enumerable.Range(0, 20).Select(seed => RunScenario(seed).Trace).Distinct().Count();
         Assert.Equal(20, runs);
     }
 }

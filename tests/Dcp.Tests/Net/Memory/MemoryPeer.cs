@@ -24,7 +24,7 @@ public sealed class MemoryPeer : IConnectionOwner
     }
 
     /// <summary>
-    /// The peer's connection, on the outside reactor. Use it with <see cref="MemoryTransport.Within"/>.
+    /// The peer's connection, on the outside reactor. Use it with <see cref="MemoryTransport.RunInContext"/>.
     /// </summary>
     public Connection Connection { get; }
 
@@ -46,7 +46,7 @@ public sealed class MemoryPeer : IConnectionOwner
     {
         MemoryPeer? peer = null;
         var error = SocketError.Success;
-        transport.Open(transport.Outside, endPoint, from, TimeSpan.Zero, result =>
+        transport.Open(transport.TestReactor, endPoint, from, TimeSpan.Zero, result =>
         {
             error = result.Error;
             if (result.Connection is { } connection)
@@ -60,7 +60,7 @@ public sealed class MemoryPeer : IConnectionOwner
     /// Listens as a server behind the tested code. Calls <paramref name="accepted"/> on the outside reactor.
     /// </summary>
     public static Listener Listen(MemoryTransport transport, EndPoint endPoint, Action<MemoryPeer> accepted) =>
-        transport.ListenOutside(endPoint, connection => accepted(new MemoryPeer(transport, connection)));
+        transport.ListenOnTestReactor(endPoint, connection => accepted(new MemoryPeer(transport, connection)));
 
     /// <summary>Sends bytes, which travel when the transport runs.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
@@ -72,7 +72,7 @@ public sealed class MemoryPeer : IConnectionOwner
         }
 
         var copy = bytes.ToArray();
-        MemoryTransport.Within(Connection.Reactor, () => Send(copy));
+        MemoryTransport.RunInContext(Connection.Reactor, () => Send(copy));
     }
 
     /// <summary>Sends text as UTF-8.</summary>
@@ -91,18 +91,18 @@ public sealed class MemoryPeer : IConnectionOwner
             );
         }
 
-        return Take(count);
+        return ReadBuffered(count);
     }
 
     /// <summary>Runs the transport, and returns all received bytes.</summary>
     public byte[] ReadAll()
     {
         _transport.Run();
-        return Take(_received.Count);
+        return ReadBuffered(_received.Count);
     }
 
     /// <summary>Returns bytes that were already received, without running anything.</summary>
-    public byte[] Take(int count)
+    public byte[] ReadBuffered(int count)
     {
         var taken = _received.GetRange(0, count).ToArray();
         _received.RemoveRange(0, count);
@@ -117,14 +117,14 @@ public sealed class MemoryPeer : IConnectionOwner
     public void Resume()
     {
         _paused = false;
-        On(Collect);
+        RunOnReactor(Collect);
     }
 
-    public void Shutdown() => On(Connection.ShutdownOutput);
+    public void Shutdown() => RunOnReactor(Connection.ShutdownOutput);
 
-    public void Close() => On(Connection.Close);
+    public void Close() => RunOnReactor(Connection.Close);
 
-    public void Abort() => On(Connection.Abort);
+    public void Abort() => RunOnReactor(Connection.Abort);
 
     void IConnectionOwner.OnActivity(Connection connection)
     {
@@ -132,12 +132,12 @@ public sealed class MemoryPeer : IConnectionOwner
         Activity?.Invoke(this);
     }
 
-    private void On(Action action)
+    private void RunOnReactor(Action action)
     {
         if (Connection.Reactor.IsCurrent)
             action();
         else
-            MemoryTransport.Within(Connection.Reactor, action);
+            MemoryTransport.RunInContext(Connection.Reactor, action);
     }
 
     private void Send(ReadOnlySpan<byte> bytes)

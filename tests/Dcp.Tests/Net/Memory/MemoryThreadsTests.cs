@@ -10,12 +10,12 @@ public sealed class MemoryThreadsTests
 
     private static readonly byte[] Piece = [.. Enumerable.Range(0, 250).Select(n => (byte)n)];
 
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     /// <summary>Sends numbered bytes as fast as they are taken, and counts those that come back in order.</summary>
     private static async Task<int> CallAsync(Reactor reactor)
     {
-        var opened = await reactor.ConnectAsync(Somewhere, SocketSettings.Default, TimeSpan.FromMinutes(1));
+        var opened = await reactor.ConnectAsync(ServerEndPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
         var connection = opened.Connection!;
         Signal signal = new(reactor);
         connection.Owner = signal;
@@ -53,7 +53,7 @@ public sealed class MemoryThreadsTests
             }
         );
         transport.StartThreads();
-        transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
+        transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
         var calls = new Task<Task<int>>[12];
         for (var i = 0; i < calls.Length; i++)
         {
@@ -70,6 +70,6 @@ public sealed class MemoryThreadsTests
     }
 
     [Fact]
-    public void Threads_are_refused_to_a_clock_that_stands_still() =>
+    public void Threads_cannot_be_used_with_a_manual_clock() =>
         Assert.Throws<InvalidOperationException>(() => new MemoryTransport().StartThreads());
 }

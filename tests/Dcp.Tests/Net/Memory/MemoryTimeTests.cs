@@ -71,15 +71,15 @@ public sealed class MemoryTimeTests : IAsyncDisposable
         _transport.Listen(somewhere, ListenSettings.Default, connection => accepted = connection);
         var peer = MemoryPeer.Connect(_transport, somewhere);
         peer.Pause();
-        MemoryTransport.Within(accepted!.Reactor, () =>
+        MemoryTransport.RunInContext(accepted!.Reactor, () =>
         {
             accepted.Write(new byte[1_000_000]);
             accepted.Close();
         });
-        _transport.Advance(Connection.Linger - TimeSpan.FromMilliseconds(1));
-        Assert.Equal(1, accepted.Reactor.Connections);
+        _transport.Advance(Connection.LingerTimeout - TimeSpan.FromMilliseconds(1));
+        Assert.Equal(1, accepted.Reactor.ConnectionCount);
         _transport.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.Equal(0, accepted.Reactor.Connections);
-        Assert.Equal(0, accepted.Reactor.Blocks.Rented);
+        Assert.Equal(0, accepted.Reactor.ConnectionCount);
+        Assert.Equal(0, accepted.Reactor.Blocks.RentedCount);
     }
 }

@@ -7,40 +7,40 @@ namespace Dcp.Tests.Net.Memory;
 
 public sealed class MemoryTransportTests : IAsyncDisposable
 {
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     private readonly MemoryTransport _transport = new();
 
     public ValueTask DisposeAsync() => _transport.DisposeAsync();
 
-    private static void Settle(MemoryTransport transport)
+    private static void RunAndAssertClean(MemoryTransport transport)
     {
         transport.Run();
         Sessions.AssertNothingLeft(transport);
-        Assert.Equal(0, transport.Outside.Blocks.Rented);
-        Assert.Equal(0, transport.Outside.Connections);
+        Assert.Equal(0, transport.TestReactor.Blocks.RentedCount);
+        Assert.Equal(0, transport.TestReactor.ConnectionCount);
     }
 
     [Fact]
-    public void Nobody_listening_is_a_refusal()
+    public void Connecting_without_a_listener_is_refused()
     {
-        var error = Assert.Throws<SocketException>(() => MemoryPeer.Connect(_transport, Somewhere));
+        var error = Assert.Throws<SocketException>(() => MemoryPeer.Connect(_transport, ServerEndPoint));
         Assert.Equal(SocketError.ConnectionRefused, error.SocketErrorCode);
     }
 
     [Fact]
     public async Task An_address_is_free_again_after_unbinding()
     {
-        var listener = _transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
+        var listener = _transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
         var error = Assert.Throws<SocketException>(() =>
-            _transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo)
+            _transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo)
         );
         Assert.Equal(SocketError.AddressAlreadyInUse, error.SocketErrorCode);
         await listener.UnbindAsync();
-        Assert.Throws<SocketException>(() => MemoryPeer.Connect(_transport, Somewhere));
-        _transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
-        MemoryPeer.Connect(_transport, Somewhere).Close();
-        Settle(_transport);
+        Assert.Throws<SocketException>(() => MemoryPeer.Connect(_transport, ServerEndPoint));
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
+        MemoryPeer.Connect(_transport, ServerEndPoint).Close();
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         peer.Write("hello");
         Assert.Equal("hello"u8, peer.Read(5));
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
@@ -70,8 +70,8 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         peer.Abort();
 
         IPEndPoint from = new(IPAddress.Parse("192.0.2.7"), 999);
-        _transport.Listen(Somewhere, ListenSettings.Default, connection => accepted = connection);
-        peer = MemoryPeer.Connect(_transport, Somewhere, from);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+        peer = MemoryPeer.Connect(_transport, ServerEndPoint, from);
         Assert.Equal(from, accepted.RemoteEndPoint);
         Assert.Null(accepted.PeerUserId);
         peer.Abort();
@@ -89,18 +89,18 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         {
             await using MemoryTransport transport = new(new MemorySettings { Seed = seed });
             Connection? far = null;
-            transport.Listen(Somewhere, ListenSettings.Default, connection => far = connection);
-            var peer = MemoryPeer.Connect(transport, Somewhere);
+            transport.Listen(ServerEndPoint, ListenSettings.Default, connection => far = connection);
+            var peer = MemoryPeer.Connect(transport, ServerEndPoint);
             peer.Write("last words");
             peer.Close();
-            MemoryTransport.Within(far!.Reactor, () =>
+            MemoryTransport.RunInContext(far!.Reactor, () =>
             {
                 far.Write("too late"u8);
                 far.Flush();
             });
             transport.Run();
 
-            MemoryTransport.Within(far.Reactor, () =>
+            MemoryTransport.RunInContext(far.Reactor, () =>
             {
                 Assert.Equal("last words"u8, far.Input);
                 Assert.False(far.IsAlive);
@@ -108,7 +108,7 @@ public sealed class MemoryTransportTests : IAsyncDisposable
                     failedFirst++;
                 far.Close();
             });
-            Settle(transport);
+            RunAndAssertClean(transport);
         }
 
         Assert.InRange(failedFirst, 1, 40);
@@ -117,54 +117,54 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public void A_half_closed_connection_still_carries_the_other_direction()
     {
-        _transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         peer.Write("last words");
         peer.Shutdown();
         Assert.Equal("last words"u8, peer.Read(10));
         Assert.True(peer.Ended);
         Assert.Equal(SocketError.Success, peer.Error);
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
     public void An_abort_is_a_reset_at_the_other_end()
     {
         Connection? accepted = null;
-        _transport.Listen(Somewhere, ListenSettings.Default, connection => accepted = connection);
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
-        MemoryTransport.Within(accepted!.Reactor, accepted.Abort);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
+        MemoryTransport.RunInContext(accepted!.Reactor, accepted.Abort);
         _transport.Run();
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         Assert.False(peer.Ended);
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
     public void Writing_to_a_closed_end_fails_with_a_reset()
     {
-        _transport.Listen(Somewhere, ListenSettings.Default, connection => connection.Close());
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => connection.Close());
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         _transport.Run();
         Assert.True(peer.Ended);
         peer.Write("anybody there?");
         _transport.Run();
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
     public void Closing_with_unread_bytes_resets_but_what_was_sent_arrives()
     {
         Connection? accepted = null;
-        _transport.Listen(Somewhere, ListenSettings.Default, connection => accepted = connection);
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         peer.Write(new byte[200_000]); // more than input and pipe hold
         _transport.Run();
-        MemoryTransport.Within(accepted!.Reactor, () =>
+        MemoryTransport.RunInContext(accepted!.Reactor, () =>
         {
             accepted.Write("too much"u8);
             accepted.Close();
@@ -172,22 +172,22 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         Assert.Equal("too much"u8, peer.Read(8));
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
     public void A_peer_that_does_not_read_congests_the_writer_and_memory_stays_bounded()
     {
         Connection? accepted = null;
-        _transport.Listen(Somewhere, ListenSettings.Default, connection =>
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection =>
         {
             accepted = connection;
             Sessions.Echo(connection);
         });
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         peer.Pause();
         var sent = 0;
-        while (sent < 4_000_000 && peer.Connection.Unsent == 0)
+        while (sent < 4_000_000 && peer.Connection.UnsentBytes == 0)
         {
             peer.Write(new byte[10_000]);
             sent += 10_000;
@@ -196,38 +196,38 @@ public sealed class MemoryTransportTests : IAsyncDisposable
 
         Assert.True(accepted!.IsCongested);
         // Two pipes, two inputs, one congested output with the last read on top of it.
-        Assert.InRange(sent, 200_000, (2 * 16 * 1024) + (4 * Connection.HighWater) + 20_000);
+        Assert.InRange(sent, 200_000, (2 * 16 * 1024) + (4 * Connection.HighWaterMark) + 20_000);
         peer.Resume();
         Assert.Equal(sent, peer.Read(sent).Length);
         Assert.False(accepted.IsCongested);
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
     public void An_idle_connection_holds_no_buffer()
     {
-        _transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         peer.Write("ping");
         peer.Read(4);
-        Assert.Equal(1, _transport.Reactors[0].Connections);
-        Assert.Equal(0, _transport.Reactors[0].Blocks.Rented);
+        Assert.Equal(1, _transport.Reactors[0].ConnectionCount);
+        Assert.Equal(0, _transport.Reactors[0].Blocks.RentedCount);
         peer.Close();
-        Settle(_transport);
+        RunAndAssertClean(_transport);
     }
 
     [Fact]
-    public void A_run_without_an_end_is_an_error_that_says_who_was_busy()
+    public void An_endless_run_is_an_error_that_names_the_busy_reactor()
     {
         var left = 1000;
-        void Again()
+        void Repost()
         {
             if (left-- > 0)
-                _transport.Reactors[0].Post(Again);
+                _transport.Reactors[0].Post(Repost);
         }
 
-        Again();
+        Repost();
         var error = Assert.Throws<InvalidOperationException>(() => _transport.Run(limit: 100));
         Assert.Contains("reactor 0: posted work", error.Message, StringComparison.Ordinal);
     }
@@ -235,10 +235,10 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public async Task Disposing_aborts_what_is_open()
     {
-        _transport.Listen(Somewhere, ListenSettings.Default, Sessions.Echo);
-        var peer = MemoryPeer.Connect(_transport, Somewhere);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
+        var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         await _transport.DisposeAsync();
-        Assert.Equal(0, _transport.Reactors[0].Connections);
+        Assert.Equal(0, _transport.Reactors[0].ConnectionCount);
         Assert.True(peer.Connection.IsClosed);
     }
 }

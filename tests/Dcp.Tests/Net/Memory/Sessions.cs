@@ -41,7 +41,7 @@ internal static class Sessions
     /// <summary>Every block is back and every connection gone.</summary>
     internal static void AssertNothingLeft(Transport transport)
     {
-        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.Blocks.Rented));
-        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.Connections));
+        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
+        Assert.Equal(0, transport.Reactors.Sum(reactor => reactor.ConnectionCount));
     }
 }

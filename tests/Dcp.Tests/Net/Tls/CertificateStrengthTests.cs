@@ -25,7 +25,7 @@ public sealed class CertificateStrengthTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    private static X509Certificate2 Make(int bits, HashAlgorithmName hash, RSASignaturePadding? padding = null)
+    private static X509Certificate2 Create(int bits, HashAlgorithmName hash, RSASignaturePadding? padding = null)
     {
         using var key = RSA.Create(bits);
         CertificateRequest request = new("CN=someone", key, hash, padding ?? RSASignaturePadding.Pkcs1);
@@ -40,11 +40,11 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData(3072, "SHA256", 3, null)]
     public void A_certificate_has_to_be_as_strong_as_the_system_wants(int bits, string hash, int level, string? problem)
     {
-        using var certificate = Make(bits, new HashAlgorithmName(hash));
-        var verdict = SecurityLevel.Judge([certificate, Certificates.Authority], level);
+        using var certificate = Create(bits, new HashAlgorithmName(hash));
+        var result = SecurityLevel.Check([certificate, Certificates.Authority], level);
 
-        Assert.Equal(problem is null, verdict is null);
-        Assert.Contains(problem ?? "", verdict?.Text ?? "", StringComparison.Ordinal);
+        Assert.Equal(problem is null, result is null);
+        Assert.Contains(problem ?? "", result?.Message ?? "", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,9 +52,9 @@ public sealed class CertificateStrengthTests : IDisposable
     {
         using var old = X509Certificate2.CreateFromPem(SignedWithSha1);
 
-        Assert.Contains("its signature is too weak", SecurityLevel.Judge([old, Certificates.Authority], 2)!.Text);
-        Assert.Null(SecurityLevel.Judge([old, Certificates.Authority], 0));
-        Assert.Null(SecurityLevel.Judge([Certificates.Server, old], 2));
+        Assert.Contains("its signature is too weak", SecurityLevel.Check([old, Certificates.Authority], 2)!.Message);
+        Assert.Null(SecurityLevel.Check([old, Certificates.Authority], 0));
+        Assert.Null(SecurityLevel.Check([Certificates.Server, old], 2));
     }
 
     [Theory]
@@ -63,11 +63,11 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData("SHA512")]
     public void A_login_can_be_bound_to_a_certificate_signed_with_RSA_PSS(string hash)
     {
-        using var certificate = Make(2048, new HashAlgorithmName(hash), RSASignaturePadding.Pss);
+        using var certificate = Create(2048, new HashAlgorithmName(hash), RSASignaturePadding.Pss);
 
         Assert.Equal(
             CryptographicOperations.HashData(new HashAlgorithmName(hash), certificate.RawData),
-            ServerEndPoint.Hash(certificate)
+            EndPointBinding.Hash(certificate)
         );
     }
 
@@ -75,6 +75,6 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData("1\n", true)]
     [InlineData("0\n", false)]
     [InlineData(null, false)]
-    public void The_kernel_says_whether_a_host_is_in_FIPS_mode(string? text, bool isOn) =>
-        Assert.Equal(isOn, FipsMode.IsSet(text is null ? _files.PathOf("none") : _files.Write("fips", text)));
+    public void The_kernel_reports_whether_a_host_is_in_FIPS_mode(string? text, bool isOn) =>
+        Assert.Equal(isOn, FipsMode.IsSet(text is null ? _files.GetPath("none") : _files.Write("fips", text)));
 }

@@ -10,9 +10,9 @@ internal static class Certificates
     private static readonly DateTimeOffset Start = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset End = new(2120, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    internal static X509Certificate2 Authority { get; } = MakeAuthority("Test Authority");
+    internal static X509Certificate2 Authority { get; } = CreateAuthority("Test Authority");
 
-    internal static X509Certificate2 OtherAuthority { get; } = MakeAuthority("Other Authority");
+    internal static X509Certificate2 OtherAuthority { get; } = CreateAuthority("Other Authority");
 
     internal static X509Certificate2 Server { get; } = Issue(Authority, "db.example.com");
 
@@ -22,10 +22,10 @@ internal static class Certificates
 
     internal static X509Certificate2 Expired { get; } = Issue(Authority, "db.example.com", Start.AddYears(1));
 
-    internal static string KeyOf(X509Certificate2 certificate) =>
+    internal static string GetKey(X509Certificate2 certificate) =>
         certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
 
-    private static X509Certificate2 MakeAuthority(string name)
+    private static X509Certificate2 CreateAuthority(string name)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);

@@ -17,7 +17,7 @@ internal sealed class PemDirectory : IDisposable
         return path;
     }
 
-    internal string PathOf(string name) => Path.Combine(_directory.FullName, name);
+    internal string GetPath(string name) => Path.Combine(_directory.FullName, name);
 
     /// <summary>Files with a certificate, its key, and the authorities that are trusted.</summary>
     internal TlsFiles Files(X509Certificate2? certificate, params X509Certificate2[] authorities) =>
@@ -26,7 +26,7 @@ internal sealed class PemDirectory : IDisposable
             Certificate = certificate is null
                 ? null
                 : Write($"{Guid.NewGuid()}.crt", certificate.ExportCertificatePem()),
-            Key = certificate is null ? null : Write($"{Guid.NewGuid()}.key", Certificates.KeyOf(certificate)),
+            Key = certificate is null ? null : Write($"{Guid.NewGuid()}.key", Certificates.GetKey(certificate)),
             Authorities =
                 authorities.Length == 0
                     ? null

@@ -13,5 +13,5 @@ public sealed class TlsAlertTests
     [InlineData("peer closed the connection without close_notify", null)]
     [InlineData(null, null)]
     public void Alerts_about_our_certificate_are_distinguished(string? problem, string? expected) =>
-        Assert.Equal(expected, TlsAlert.OfCertificate(problem));
+        Assert.Equal(expected, TlsAlert.FindCertificateAlert(problem));
 }

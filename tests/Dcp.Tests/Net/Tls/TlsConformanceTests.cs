@@ -13,10 +13,10 @@ public abstract class TlsConformanceTests : TransportTests
 #endif
 
     /// <summary>The connection below may be full up to its own limit, and accept one more block.</summary>
-    protected override int MostUnsent => (2 * Connection.HighWater) + (64 * 1024);
+    protected override int MaxUnsent => (2 * Connection.HighWaterMark) + (64 * 1024);
 
     /// <summary>Handshakes cost milliseconds.</summary>
-    protected override int Many => 100;
+    protected override int ConcurrentConnections => 100;
 
     protected sealed override Transport CreateTransport() => new TlsTestTransport(CreateInner());
 

@@ -37,25 +37,25 @@ public sealed class TlsDataTests : IDisposable
     [InlineData(60_000)]
     public void Data_arrives_whatever_its_size(int size)
     {
-        var pair = NewPair().Shake();
+        var pair = NewPair().Handshake();
         var sent = RandomBytes(size);
         pair.Send(pair.Client, sent);
-        Assert.Equal(sent, pair.Take(pair.Server));
+        Assert.Equal(sent, pair.ReadAvailable(pair.Server));
         pair.Send(pair.Server, sent);
-        Assert.Equal(sent, pair.Take(pair.Client));
-        pair.Settle();
+        Assert.Equal(sent, pair.ReadAvailable(pair.Client));
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void One_byte_reads_below_are_put_together_again()
     {
-        var pair = NewPair(null, memory => new FaultTransport(memory, _ => new FaultPlan { ReadSize = 1 })).Shake();
+        var pair = NewPair(null, memory => new FaultTransport(memory, _ => new FaultPlan { ReadSize = 1 })).Handshake();
         var sent = RandomBytes(20_000);
         pair.Send(pair.Client, sent);
-        Assert.Equal(sent, pair.Take(pair.Server));
+        Assert.Equal(sent, pair.ReadAvailable(pair.Server));
         pair.Send(pair.Server, sent);
-        Assert.Equal(sent, pair.Take(pair.Client));
-        pair.Settle();
+        Assert.Equal(sent, pair.ReadAvailable(pair.Client));
+        pair.CloseAndAssertClean();
     }
 
     [Theory]
@@ -63,9 +63,9 @@ public sealed class TlsDataTests : IDisposable
     [InlineData(false)]
     public void Either_side_may_close_first_and_the_other_sees_an_end(bool clientFirst)
     {
-        var pair = NewPair().Shake();
+        var pair = NewPair().Handshake();
         var (first, second) = clientFirst ? (pair.Client, pair.Server) : (pair.Server, pair.Client);
-        pair.On(first, () =>
+        pair.RunOn(first, () =>
         {
             first.Write("bye"u8);
             first.Close();
@@ -73,8 +73,8 @@ public sealed class TlsDataTests : IDisposable
         Assert.True(second.InputEnded);
         Assert.Equal(SocketError.Success, second.Error);
         Assert.Null(second.Problem);
-        Assert.Equal("bye"u8, pair.Take(second));
-        pair.Settle();
+        Assert.Equal("bye"u8, pair.ReadAvailable(second));
+        pair.CloseAndAssertClean();
     }
 
     [Theory]
@@ -85,46 +85,46 @@ public sealed class TlsDataTests : IDisposable
         var pair = NewPair();
         pair.Listen(pair.NewServer(adapt: files => files with { Protocols = protocol }));
         pair.Connect(pair.NewTarget());
-        pair.On(pair.Client, () =>
+        pair.RunOn(pair.Client, () =>
         {
             pair.Client.Write("question"u8);
             pair.Client.ShutdownOutput();
         });
-        Assert.Equal("question"u8, pair.Take(pair.Server));
+        Assert.Equal("question"u8, pair.ReadAvailable(pair.Server));
         Assert.True(pair.Server.InputEnded);
         pair.Send(pair.Server, "answer"u8.ToArray());
-        Assert.Equal("answer"u8, pair.Take(pair.Client));
+        Assert.Equal("answer"u8, pair.ReadAvailable(pair.Client));
         Assert.False(pair.Client.InputEnded);
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void An_abort_is_a_reset_at_the_other_end()
     {
-        var pair = NewPair().Shake();
-        pair.On(pair.Client, pair.Client.Abort);
+        var pair = NewPair().Handshake();
+        pair.RunOn(pair.Client, pair.Client.Abort);
         Assert.Equal(SocketError.ConnectionReset, pair.Server.Error);
         Assert.False(pair.Server.InputEnded);
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void An_end_without_a_word_is_an_error_but_what_came_before_is_there()
+    public void A_close_without_close_notify_is_an_error_but_earlier_data_arrives()
     {
         // The client's output ends somewhere in its data: the server sees a clean end of the connection below.
         var after = 5000;
         var pair = NewPair(null, memory => new FaultTransport(memory, subject =>
                 subject.IsAccepted ? FaultPlan.None : new FaultPlan { EndOutputAfter = after }
             ))
-            .Shake();
+            .Handshake();
         var sent = RandomBytes(3000);
         pair.Send(pair.Client, sent);
         pair.Send(pair.Client, sent);
-        Assert.Equal(sent, pair.Take(pair.Server)); // the first record; of the second one only a part came
+        Assert.Equal(sent, pair.ReadAvailable(pair.Server)); // the first record; of the second one only a part came
         Assert.False(pair.Server.InputEnded);
         Assert.Equal(SocketError.ConnectionReset, pair.Server.Error);
         Assert.Contains("close_notify", pair.Server.Problem, StringComparison.Ordinal);
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -136,19 +136,19 @@ public sealed class TlsDataTests : IDisposable
         pair.Connect(pair.NewTarget());
 
         // A record that was not made with the key.
-        pair.On(below!, () =>
+        pair.RunOn(below!, () =>
         {
             below!.Write([23, 3, 3, 0, 20, .. new byte[20]]);
             below.Flush();
         });
         Assert.Equal(SocketError.ConnectionAborted, pair.Client.Error);
         Assert.NotNull(pair.Client.Problem);
-        pair.On(pair.Client, () =>
+        pair.RunOn(pair.Client, () =>
         {
             pair.Client.Write("into the void"u8);
-            Assert.Equal(0, pair.Client.Unsent);
+            Assert.Equal(0, pair.Client.UnsentBytes);
         });
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -158,20 +158,20 @@ public sealed class TlsDataTests : IDisposable
         Connection? below = null;
         pair.Listen(pair.NewServer(), connection => below = connection);
         pair.Connect(pair.NewTarget());
-        pair.On(below!, () =>
+        pair.RunOn(below!, () =>
         {
             below!.Write("plain text"u8);
             below.Flush();
         });
         Assert.Equal(SocketError.ConnectionAborted, pair.Client.Error);
         Assert.Contains("not a TLS record", pair.Client.Problem, StringComparison.Ordinal);
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void A_reader_that_does_not_read_congests_the_writer_and_memory_stays_bounded()
     {
-        var pair = NewPair().Shake();
+        var pair = NewPair().Handshake();
         var sent = 0;
         while (sent < 4_000_000 && !pair.Client.IsCongested)
         {
@@ -183,49 +183,49 @@ public sealed class TlsDataTests : IDisposable
 
         // Two inputs and two outputs of 64 KiB, what one more record or block adds to each, and the pipe.
         Assert.InRange(sent, 200_000, 450_000);
-        Assert.InRange(pair.Server.Input.Length, Connection.InputLimit, Connection.InputLimit + (16 * 1024));
+        Assert.InRange(pair.Server.Input.Length, Connection.MaxUnreadBytes, Connection.MaxUnreadBytes + (16 * 1024));
         var received = 0;
-        for (var part = pair.Take(pair.Server); part.Length > 0; part = pair.Take(pair.Server))
+        for (var part = pair.ReadAvailable(pair.Server); part.Length > 0; part = pair.ReadAvailable(pair.Server))
             received += part.Length;
         Assert.Equal(sent, received);
         Assert.False(pair.Client.IsCongested);
-        Assert.Equal(0, pair.Client.Unsent);
-        pair.Settle();
+        Assert.Equal(0, pair.Client.UnsentBytes);
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void A_reader_that_stalls_for_ever_costs_a_closing_connection_its_linger_time()
+    public void A_reader_that_stalls_forever_costs_a_closing_connection_its_linger_time()
     {
         var pair = NewPair(null, memory => new FaultTransport(memory, subject =>
                 subject.IsAccepted ? new FaultPlan { StallOutputAfter = 20_000 } : FaultPlan.None
             ))
-            .Shake();
-        pair.On(pair.Server, () =>
+            .Handshake();
+        pair.RunOn(pair.Server, () =>
         {
             pair.Server.Write(new byte[1_000_000]);
             pair.Server.Close();
         });
-        Assert.Equal(1, pair.Memory.Reactors[0].Connections - 1);
-        pair.Memory.Advance(Connection.Linger * 2);
+        Assert.Equal(1, pair.Memory.Reactors[0].ConnectionCount - 1);
+        pair.Memory.Advance(Connection.LingerTimeout * 2);
         Assert.Equal(SocketError.ConnectionReset, pair.Client.Error);
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void An_idle_connection_holds_no_buffer()
     {
-        var pair = NewPair().Shake();
-        Assert.Equal(0, pair.Memory.Reactors[0].Blocks.Rented); // session tickets have come and gone
+        var pair = NewPair().Handshake();
+        Assert.Equal(0, pair.Memory.Reactors[0].Blocks.RentedCount); // session tickets have come and gone
         pair.Send(pair.Client, "ping"u8.ToArray());
-        pair.Take(pair.Server);
-        Assert.Equal(0, pair.Memory.Reactors[0].Blocks.Rented);
-        pair.Settle();
+        pair.ReadAvailable(pair.Server);
+        Assert.Equal(0, pair.Memory.Reactors[0].Blocks.RentedCount);
+        pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void A_connection_moves_with_the_one_below()
     {
-        var pair = NewPair(new MemorySettings { Reactors = 2 }).Shake();
+        var pair = NewPair(new MemorySettings { Reactors = 2 }).Handshake();
         var client = pair.Client;
         for (var round = 0; round < 6; round++)
         {
@@ -234,17 +234,17 @@ public sealed class TlsDataTests : IDisposable
                 pair.Send(pair.Server, "early"u8.ToArray());
             var target = pair.Memory.Reactors[1 - client.Reactor.Index];
             Reactor? arrived = null;
-            pair.On(client, () => client.MoveTo(target, _ => arrived = Reactor.Current));
+            pair.RunOn(client, () => client.MoveTo(target, _ => arrived = Reactor.Current));
             Assert.Same(target, arrived);
             Assert.Same(target, client.Reactor);
             if (round % 2 == 0)
-                Assert.Equal("early"u8, pair.Take(client));
+                Assert.Equal("early"u8, pair.ReadAvailable(client));
             pair.Send(client, "ping"u8.ToArray());
-            Assert.Equal("ping"u8, pair.Take(pair.Server));
+            Assert.Equal("ping"u8, pair.ReadAvailable(pair.Server));
             pair.Send(pair.Server, "pong"u8.ToArray());
-            Assert.Equal("pong"u8, pair.Take(client));
+            Assert.Equal("pong"u8, pair.ReadAvailable(client));
         }
 
-        pair.Settle();
+        pair.CloseAndAssertClean();
     }
 }

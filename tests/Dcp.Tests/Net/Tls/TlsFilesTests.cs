@@ -10,12 +10,13 @@ public sealed class TlsFilesTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    private static void AssertProblem<T>(string file, string what, TlsLoaded<T> loaded)
+    private static void AssertProblem<T>(string file, string description, TlsLoadResult<T> loaded)
         where T : class
     {
         Assert.Null(loaded.Value);
         Assert.Contains(loaded.Problems, problem =>
-            problem.StartsWith(file, StringComparison.Ordinal) && problem.Contains(what, StringComparison.Ordinal)
+            problem.StartsWith(file, StringComparison.Ordinal)
+            && problem.Contains(description, StringComparison.Ordinal)
         );
     }
 
@@ -29,7 +30,7 @@ public sealed class TlsFilesTests : IDisposable
         TlsFiles files = new()
         {
             Certificate = _files.Write("chain.crt", chain),
-            Key = _files.Write("a.key", Certificates.KeyOf(Certificates.Server)),
+            Key = _files.Write("a.key", Certificates.GetKey(Certificates.Server)),
         };
         Assert.Empty(files.LoadServer(false).Problems);
         var certificate = files.LoadCertificate().Value!.TargetCertificate;
@@ -40,7 +41,7 @@ public sealed class TlsFilesTests : IDisposable
     [Fact]
     public void Certificate_and_key_may_share_a_file()
     {
-        var both = Certificates.KeyOf(Certificates.Server) + "\n" + Certificates.Server.ExportCertificatePem();
+        var both = Certificates.GetKey(Certificates.Server) + "\n" + Certificates.Server.ExportCertificatePem();
         Assert.Empty(
             new TlsFiles { Certificate = _files.Write("both.pem", both) }
                 .LoadServer(false)
@@ -53,16 +54,16 @@ public sealed class TlsFilesTests : IDisposable
         AssertProblem("a server needs", "certificate file", new TlsFiles().LoadServer(false));
 
     [Fact]
-    public void A_client_needs_no_file() => Assert.Empty(new TlsFiles().LoadClient(TlsCheck.None).Problems);
+    public void A_client_needs_no_file() => Assert.Empty(new TlsFiles().LoadClient(TlsVerifyMode.None).Problems);
 
     [Fact]
-    public void Every_file_that_is_missing_is_named()
+    public void Every_file_that_is_missing_is_reported()
     {
         var files = new TlsFiles
         {
-            Certificate = _files.PathOf("no.crt"),
-            Key = _files.PathOf("no.key"),
-            Authorities = _files.PathOf("no.ca"),
+            Certificate = _files.GetPath("no.crt"),
+            Key = _files.GetPath("no.key"),
+            Authorities = _files.GetPath("no.ca"),
         };
         var loaded = files.LoadServer(true);
         AssertProblem(files.Certificate, "No such file or directory", loaded);
@@ -72,33 +73,37 @@ public sealed class TlsFilesTests : IDisposable
     [Fact]
     public void A_directory_is_no_file() =>
         AssertProblem(
-            _files.PathOf(""),
+            _files.GetPath(""),
             "cannot be read",
-            new TlsFiles { Authorities = _files.PathOf("") }.LoadClient(TlsCheck.Authority)
+            new TlsFiles { Authorities = _files.GetPath("") }.LoadClient(TlsVerifyMode.Authority)
         );
 
     [Fact]
-    public void Text_that_is_no_PEM_is_called_that()
+    public void Text_that_is_no_PEM_is_reported_as_such()
     {
         var file = _files.Write("readme.crt", "hello");
         AssertProblem(
             file,
             "no certificate in PEM format",
-            new TlsFiles { Authorities = file }.LoadClient(TlsCheck.Authority)
+            new TlsFiles { Authorities = file }.LoadClient(TlsVerifyMode.Authority)
         );
     }
 
     [Fact]
-    public void A_damaged_certificate_is_called_that()
+    public void A_damaged_certificate_is_reported_as_such()
     {
         var file = _files.Write("bad.crt", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
-        AssertProblem(file, "invalid certificate", new TlsFiles { Authorities = file }.LoadClient(TlsCheck.Authority));
+        AssertProblem(
+            file,
+            "invalid certificate",
+            new TlsFiles { Authorities = file }.LoadClient(TlsVerifyMode.Authority)
+        );
     }
 
     [Fact]
-    public void A_key_of_another_certificate_is_found_out()
+    public void A_key_of_another_certificate_is_detected()
     {
-        var key = _files.Write("other.key", Certificates.KeyOf(Certificates.Client));
+        var key = _files.Write("other.key", Certificates.GetKey(Certificates.Client));
         AssertProblem(
             key,
             "does not match",
@@ -107,7 +112,7 @@ public sealed class TlsFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_key_of_another_kind_is_found_out()
+    public void A_key_of_another_kind_is_detected()
     {
         using var rsa = RSA.Create(2048);
         var key = _files.Write("rsa.key", rsa.ExportPkcs8PrivateKeyPem());
@@ -119,7 +124,7 @@ public sealed class TlsFilesTests : IDisposable
     }
 
     [Fact]
-    public void An_encrypted_key_is_refused_with_that_reason()
+    public void An_encrypted_key_is_rejected_with_that_reason()
     {
         var pem = Certificates
             .Server.GetECDsaPrivateKey()!
@@ -136,7 +141,7 @@ public sealed class TlsFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_file_without_a_key_is_called_that()
+    public void A_file_without_a_key_is_reported_as_such()
     {
         var certificate = CertificateFile(Certificates.Server);
         AssertProblem(certificate, "no private key", new TlsFiles { Certificate = certificate }.LoadServer(false));

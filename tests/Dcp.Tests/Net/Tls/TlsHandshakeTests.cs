@@ -16,11 +16,11 @@ public sealed class TlsHandshakeTests : IDisposable
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public void Both_sides_agree_and_tell_what_on(SslProtocols protocol)
+    public void Both_sides_report_the_same_negotiated_parameters(SslProtocols protocol)
     {
-        SslApplicationProtocol spoken = new("postgresql");
-        _pair.Listen(_pair.NewServer(adapt: files => files with { Protocols = protocol, Protocol = spoken }));
-        _pair.Connect(_pair.NewTarget(protocol: spoken));
+        SslApplicationProtocol alpn = new("postgresql");
+        _pair.Listen(_pair.NewServer(adapt: files => files with { Protocols = protocol, Protocol = alpn }));
+        _pair.Connect(_pair.NewTarget(protocol: alpn));
 
         Assert.Equal(protocol, _pair.Client.Protocol);
         Assert.Equal(protocol, _pair.Server.Protocol);
@@ -35,28 +35,28 @@ public sealed class TlsHandshakeTests : IDisposable
         Assert.Equal(binding, _pair.Server.ServerEndPointBinding);
 
         _pair.Send(_pair.Client, "ping"u8.ToArray());
-        Assert.Equal("ping"u8, _pair.Take(_pair.Server));
+        Assert.Equal("ping"u8, _pair.ReadAvailable(_pair.Server));
         _pair.Send(_pair.Server, "pong"u8.ToArray());
-        Assert.Equal("pong"u8, _pair.Take(_pair.Client));
-        _pair.Settle();
+        Assert.Equal("pong"u8, _pair.ReadAvailable(_pair.Client));
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void A_client_certificate_is_asked_for_checked_and_shown()
     {
-        _pair.Listen(_pair.NewServer(askClient: true));
+        _pair.Listen(_pair.NewServer(requestClientCertificate: true));
         _pair.Connect(_pair.NewTarget(certificate: Certificates.Client));
         Assert.Equal("CN=app", _pair.Server.PeerCertificate?.Subject);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Theory]
     [InlineData(false, "no certificate was presented")]
     [InlineData(true, "not trusted")]
-    public void A_client_without_a_good_certificate_is_refused_and_told(bool shown, string reason)
+    public void A_client_without_a_valid_certificate_is_rejected_with_an_alert(bool hasCertificate, string reason)
     {
-        _pair.Listen(_pair.NewServer(askClient: true));
-        _pair.Connect(_pair.NewTarget(certificate: shown ? Certificates.Foreign : null));
+        _pair.Listen(_pair.NewServer(requestClientCertificate: true));
+        _pair.Connect(_pair.NewTarget(certificate: hasCertificate ? Certificates.Foreign : null));
         Assert.Equal(TlsFailure.Certificate, _pair.ServerResult.Failure);
         Assert.Contains(reason, _pair.ServerResult.Error, StringComparison.Ordinal);
 
@@ -64,35 +64,35 @@ public sealed class TlsHandshakeTests : IDisposable
         // answer.
         Assert.NotNull(_pair.Client.Problem);
         Assert.False(_pair.Client.IsAlive);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void A_certificate_of_an_unknown_authority_is_refused()
+    public void A_certificate_of_an_unknown_authority_is_rejected()
     {
         _pair.Listen(_pair.NewServer(Certificates.Foreign));
         _pair.Connect(_pair.NewTarget());
         Assert.Equal(TlsFailure.Certificate, _pair.ClientResult.Failure);
         Assert.Contains("CN=db.example.com", _pair.ClientResult.Error, StringComparison.Ordinal);
         Assert.Null(_pair.ClientResult.Connection);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void An_expired_certificate_is_refused_with_that_reason()
+    public void An_expired_certificate_is_rejected_with_that_reason()
     {
         _pair.Listen(_pair.NewServer(Certificates.Expired));
-        _pair.Connect(_pair.NewTarget(TlsCheck.Authority));
+        _pair.Connect(_pair.NewTarget(TlsVerifyMode.Authority));
         Assert.Equal(TlsFailure.Certificate, _pair.ClientResult.Failure);
         Assert.Contains("expired", _pair.ClientResult.Error, StringComparison.Ordinal);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Theory]
-    [InlineData(TlsCheck.None, true)]
-    [InlineData(TlsCheck.Authority, true)]
-    [InlineData(TlsCheck.AuthorityAndName, false)]
-    public void A_wrong_name_matters_only_to_a_full_check(TlsCheck check, bool accepted)
+    [InlineData(TlsVerifyMode.None, true)]
+    [InlineData(TlsVerifyMode.Authority, true)]
+    [InlineData(TlsVerifyMode.AuthorityAndName, false)]
+    public void A_wrong_name_matters_only_to_a_full_check(TlsVerifyMode check, bool accepted)
     {
         _pair.Listen(_pair.NewServer());
         _pair.Connect(_pair.NewTarget(check, host: "elsewhere.example.com"));
@@ -107,7 +107,7 @@ public sealed class TlsHandshakeTests : IDisposable
             );
         }
 
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -116,16 +116,16 @@ public sealed class TlsHandshakeTests : IDisposable
         _pair.Listen(_pair.NewServer());
         _pair.Connect(_pair.NewTarget(host: "127.0.0.1"));
         Assert.NotNull(_pair.Client);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void No_check_takes_any_certificate()
     {
         _pair.Listen(_pair.NewServer(Certificates.Foreign));
-        _pair.Connect(_pair.NewTarget(TlsCheck.None));
+        _pair.Connect(_pair.NewTarget(TlsVerifyMode.None));
         Assert.Equal("CN=db.example.com", _pair.Client.PeerCertificate?.Subject);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -135,7 +135,7 @@ public sealed class TlsHandshakeTests : IDisposable
         _pair.Connect(_pair.NewTarget(adapt: files => files with { Protocols = SslProtocols.Tls12 }));
         Assert.Equal(TlsFailure.Protocol, _pair.ServerResult.Failure);
         Assert.Equal(TlsFailure.Alert, _pair.ClientResult.Failure);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Theory]
@@ -143,7 +143,7 @@ public sealed class TlsHandshakeTests : IDisposable
     [InlineData("GET / HTTP/1.1\r\n\r\n")]
     [InlineData("\u0016\u0002")]
     [InlineData("\u0017\u0003\u0003\0\u0001x")]
-    public void A_client_that_does_not_speak_TLS_is_found_out_at_once(string hello)
+    public void A_client_that_does_not_speak_TLS_is_detected_at_once(string hello)
     {
         _pair.Listen(_pair.NewServer());
         var peer = _pair.ConnectPlain();
@@ -151,11 +151,11 @@ public sealed class TlsHandshakeTests : IDisposable
         _pair.Memory.Run();
         Assert.Equal(TlsFailure.NotTls, _pair.ServerResult.Failure);
         peer.Close();
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void A_server_that_does_not_speak_TLS_is_found_out_at_once()
+    public void A_server_that_does_not_speak_TLS_is_detected_at_once()
     {
         _pair.Transport.Listen(
             new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 5432),
@@ -168,7 +168,7 @@ public sealed class TlsHandshakeTests : IDisposable
         );
         _pair.Connect(_pair.NewTarget());
         Assert.Equal(TlsFailure.NotTls, _pair.ClientResult.Failure);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -177,13 +177,13 @@ public sealed class TlsHandshakeTests : IDisposable
         _pair.Listen(_pair.NewServer());
         var peer = _pair.ConnectPlain();
         peer.Write([22, 3, 1, 1, 0, 1, 0, 0]);
-        _pair.Memory.Advance(_pair.Limit - TimeSpan.FromMilliseconds(1));
+        _pair.Memory.Advance(_pair.HandshakeTimeout - TimeSpan.FromMilliseconds(1));
         Assert.Null(_pair.ServerResult.Error);
         _pair.Memory.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(TlsFailure.Timeout, _pair.ServerResult.Failure);
         Assert.False(peer.Connection.IsAlive);
         peer.Close();
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class TlsHandshakeTests : IDisposable
             connection => connection.Owner = null
         );
         _pair.Connect(_pair.NewTarget());
-        _pair.Memory.Advance(_pair.Limit);
+        _pair.Memory.Advance(_pair.HandshakeTimeout);
         Assert.Equal(TlsFailure.Timeout, _pair.ClientResult.Failure);
     }
 
@@ -208,11 +208,11 @@ public sealed class TlsHandshakeTests : IDisposable
         peer.Close();
         _pair.Memory.Run();
         Assert.Equal(TlsFailure.Closed, _pair.ServerResult.Failure);
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
-    public void A_hello_of_nonsense_is_a_breach_of_the_protocol()
+    public void An_invalid_hello_is_a_protocol_violation()
     {
         _pair.Listen(_pair.NewServer());
         var peer = _pair.ConnectPlain();
@@ -221,7 +221,7 @@ public sealed class TlsHandshakeTests : IDisposable
         Assert.Equal(TlsFailure.Protocol, _pair.ServerResult.Failure);
         Assert.Equal(21, peer.ReadAll()[0]); // an alert
         peer.Close();
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
@@ -238,10 +238,10 @@ public sealed class TlsHandshakeTests : IDisposable
         TlsResult? result = null;
         async Task AcceptAsync() =>
             result = await TlsConnection.AcceptAsync(accepted, _pair.NewServer(), TimeSpan.Zero);
-        _pair.On(accepted, () => _ = AcceptAsync());
+        _pair.RunOn(accepted, () => _ = AcceptAsync());
         _pair.Send(_pair.Client, "hello"u8.ToArray());
-        Assert.Equal("hello"u8, _pair.Take(result!.Value.Connection!));
-        _pair.On(result.Value.Connection!, result.Value.Connection!.Close);
-        _pair.Settle();
+        Assert.Equal("hello"u8, _pair.ReadAvailable(result!.Value.Connection!));
+        _pair.RunOn(result.Value.Connection!, result.Value.Connection!.Close);
+        _pair.CloseAndAssertClean();
     }
 }

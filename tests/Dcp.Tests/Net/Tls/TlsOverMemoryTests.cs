@@ -14,7 +14,7 @@ public sealed class TlsOverMemoryTests : TlsConformanceTests
     protected override IDisposable NewBlackHole(out EndPoint endPoint)
     {
         endPoint = new IPEndPoint(IPAddress.Parse("192.0.2.1"), 1);
-        _memory!.Swallow(endPoint);
+        _memory!.Blackhole(endPoint);
         return new MemoryStream();
     }
 }

@@ -9,5 +9,5 @@ public sealed class TlsOverUringTests : TlsConformanceTests
 {
     protected override Transport CreateInner() => TransportKinds.UringOrSkip(reactors: 2, Clock);
 
-    protected override EndPoint NewEndPoint() => new IPEndPoint(IPAddress.Loopback, Ports.Free());
+    protected override EndPoint NewEndPoint() => new IPEndPoint(IPAddress.Loopback, Ports.Reserve());
 }

@@ -13,7 +13,7 @@ namespace Dcp.Tests.Net.Tls;
 /// </summary>
 internal sealed class TlsPair : IDisposable
 {
-    private static readonly IPEndPoint Somewhere = new(IPAddress.Loopback, 5432);
+    private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
 
     private readonly PemDirectory _files = new();
 
@@ -27,7 +27,7 @@ internal sealed class TlsPair : IDisposable
 
     internal Transport Transport { get; }
 
-    internal TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(10);
+    internal TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     internal TlsResult ServerResult { get; private set; }
 
@@ -43,7 +43,7 @@ internal sealed class TlsPair : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    internal static T Loaded<T>(TlsLoaded<T> loaded)
+    internal static T AssertLoaded<T>(TlsLoadResult<T> loaded)
         where T : class
     {
         Assert.Empty(loaded.Problems);
@@ -52,16 +52,16 @@ internal sealed class TlsPair : IDisposable
 
     internal TlsServer NewServer(
         X509Certificate2? certificate = null,
-        bool askClient = false,
+        bool requestClientCertificate = false,
         Func<TlsFiles, TlsFiles>? adapt = null
     )
     {
         var files = _files.Files(certificate ?? Certificates.Server, Certificates.Authority);
-        return Loaded((adapt?.Invoke(files) ?? files).LoadServer(askClient));
+        return AssertLoaded((adapt?.Invoke(files) ?? files).LoadServer(requestClientCertificate));
     }
 
     internal TlsTarget NewTarget(
-        TlsCheck check = TlsCheck.AuthorityAndName,
+        TlsVerifyMode check = TlsVerifyMode.AuthorityAndName,
         string host = "db.example.com",
         X509Certificate2? certificate = null,
         SslApplicationProtocol? protocol = null,
@@ -69,14 +69,14 @@ internal sealed class TlsPair : IDisposable
     )
     {
         var files = _files.Files(certificate, Certificates.Authority);
-        return new TlsTarget(Loaded((adapt?.Invoke(files) ?? files).LoadClient(check)), host, protocol);
+        return new TlsTarget(AssertLoaded((adapt?.Invoke(files) ?? files).LoadClient(check)), host, protocol);
     }
 
     /// <summary>
     /// Accepts TLS connections; <paramref name="before"/> is called with each connection before its handshake.
     /// </summary>
     internal void Listen(TlsServer server, Action<Connection>? before = null) =>
-        Transport.Listen(Somewhere, ListenSettings.Default, connection =>
+        Transport.Listen(ServerEndPoint, ListenSettings.Default, connection =>
         {
             before?.Invoke(connection);
             _ = AcceptAsync(connection, server);
@@ -90,32 +90,32 @@ internal sealed class TlsPair : IDisposable
     }
 
     /// <summary>Both sides, with certificates that fit.</summary>
-    internal TlsPair Shake()
+    internal TlsPair Handshake()
     {
         Listen(NewServer());
         Connect(NewTarget());
         return this;
     }
 
-    internal MemoryPeer ConnectPlain() => MemoryPeer.Connect(Memory, Somewhere);
+    internal MemoryPeer ConnectPlain() => MemoryPeer.Connect(Memory, ServerEndPoint);
 
-    internal void On(Connection connection, Action action)
+    internal void RunOn(Connection connection, Action action)
     {
-        MemoryTransport.Within(connection.Reactor, action);
+        MemoryTransport.RunInContext(connection.Reactor, action);
         Memory.Run();
     }
 
-    internal void Send(Connection connection, byte[] bytes) => On(connection, () =>
+    internal void Send(Connection connection, byte[] bytes) => RunOn(connection, () =>
         {
             connection.Write(bytes);
             connection.Flush();
         });
 
     /// <summary>Reads and returns a connection's available bytes.</summary>
-    internal byte[] Take(Connection connection)
+    internal byte[] ReadAvailable(Connection connection)
     {
         byte[] bytes = [];
-        On(connection, () =>
+        RunOn(connection, () =>
         {
             bytes = connection.Input.ToArray();
             connection.Consume(bytes.Length);
@@ -124,26 +124,26 @@ internal sealed class TlsPair : IDisposable
     }
 
     /// <summary>Closes what there is, and looks whether anything is left.</summary>
-    internal void Settle()
+    internal void CloseAndAssertClean()
     {
         if (ClientResult.Connection is { } client)
-            On(client, client.Close);
+            RunOn(client, client.Close);
         if (ServerResult.Connection is { } server)
-            On(server, server.Close);
-        Memory.Advance(Connection.Linger * 3);
+            RunOn(server, server.Close);
+        Memory.Advance(Connection.LingerTimeout * 3);
         Sessions.AssertNothingLeft(Memory);
     }
 
     private async Task AcceptAsync(Connection connection, TlsServer server) =>
-        ServerResult = await TlsConnection.AcceptAsync(connection, server, Limit);
+        ServerResult = await TlsConnection.AcceptAsync(connection, server, HandshakeTimeout);
 
     private async Task ConnectAsync(TlsTarget target)
     {
         var opened = await Transport
             .Reactors[0]
-            .ConnectAsync(Somewhere, SocketSettings.Default, TimeSpan.FromSeconds(1));
+            .ConnectAsync(ServerEndPoint, SocketSettings.Default, TimeSpan.FromSeconds(1));
         if (opened.Connection is null)
             return;
-        ClientResult = await TlsConnection.ConnectAsync(opened.Connection, target, Limit);
+        ClientResult = await TlsConnection.ConnectAsync(opened.Connection, target, HandshakeTimeout);
     }
 }

@@ -22,7 +22,7 @@ public sealed partial class TlsRecordTests : IDisposable
     private static partial int UpdateKeys(nint ssl, int isRequested);
 
     [LibraryImport("libssl.so.3", EntryPoint = "SSL_CTX_set_tlsext_max_fragment_length")]
-    private static partial int AskForRecordsOf(nint context, byte size);
+    private static partial int SetMaxFragmentLength(nint context, byte size);
 
     [LibraryImport("libssl.so.3", EntryPoint = "SSL_SESSION_has_ticket")]
     private static partial int HasTicket(nint session);
@@ -42,21 +42,21 @@ public sealed partial class TlsRecordTests : IDisposable
         );
 
     /// <summary>Decrypts every available record of a connection, and returns their contents.</summary>
-    private byte[] OpenAll(TlsRecords records, Connection connection, List<RecordContent>? kinds = null)
+    private byte[] DecryptAll(TlsRecords records, Connection connection, List<RecordContent>? kinds = null)
     {
         List<byte> all = [];
-        _pair.On(connection, () =>
+        _pair.RunOn(connection, () =>
         {
-            for (var length = TlsRecord.Measure(connection.Input); length > 0; )
+            for (var length = TlsRecord.GetLength(connection.Input); length > 0; )
             {
                 var target = new byte[length];
-                var kind = records.Open(connection.Input[..length], target, connection, out var count);
+                var kind = records.Decrypt(connection.Input[..length], target, connection, out var count);
                 kinds?.Add(kind);
-                Assert.True(kinds is not null || kind != RecordContent.Broken, records.Problem);
+                Assert.True(kinds is not null || kind != RecordContent.Invalid, records.Problem);
                 all.AddRange(target.AsSpan(0, count));
                 connection.Consume(length);
                 connection.Flush();
-                length = TlsRecord.Measure(connection.Input);
+                length = TlsRecord.GetLength(connection.Input);
             }
         });
         return [.. all];
@@ -88,12 +88,12 @@ public sealed partial class TlsRecordTests : IDisposable
         {
             var sent = RandomBytes(size);
             _pair.Send(_pair.Client, sent);
-            Assert.Equal(sent, _pair.Take(_pair.Server));
+            Assert.Equal(sent, _pair.ReadAvailable(_pair.Server));
             _pair.Send(_pair.Server, sent);
-            Assert.Equal(sent, _pair.Take(_pair.Client));
+            Assert.Equal(sent, _pair.ReadAvailable(_pair.Client));
         }
 
-        _pair.Settle();
+        _pair.CloseAndAssertClean();
     }
 
     [Theory]
@@ -103,32 +103,32 @@ public sealed partial class TlsRecordTests : IDisposable
     {
         _pair.Listen(_pair.NewServer());
         var target = _pair.NewTarget();
-        Assert.Equal(1, AskForRecordsOf(target.Client.Context.DangerousGetHandle(), size));
+        Assert.Equal(1, SetMaxFragmentLength(target.Client.Context.DangerousGetHandle(), size));
         _pair.Connect(target);
         var sent = RandomBytes(50_000);
         _pair.Send(_pair.Server, sent);
-        Assert.Equal(sent, _pair.Take(_pair.Client));
+        Assert.Equal(sent, _pair.ReadAvailable(_pair.Client));
         _pair.Send(_pair.Client, sent);
-        Assert.Equal(sent, _pair.Take(_pair.Server));
+        Assert.Equal(sent, _pair.ReadAvailable(_pair.Server));
 
         // OpenSSL knows how small.
-        Assert.Equal(size != 0, RecordsOf(_pair.Server) is LibraryRecords);
-        _pair.Settle();
+        Assert.Equal(size != 0, RecordsOf(_pair.Server) is OpenSslRecords);
+        _pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void OpenSSL_seals_all_records_where_the_files_say_so()
     {
-        _pair.Listen(_pair.NewServer(adapt: files => files with { SealsRecords = false }));
-        _pair.Connect(_pair.NewTarget(adapt: files => files with { SealsRecords = false }));
+        _pair.Listen(_pair.NewServer(adapt: files => files with { UsesBuiltinRecords = false }));
+        _pair.Connect(_pair.NewTarget(adapt: files => files with { UsesBuiltinRecords = false }));
         var sent = RandomBytes(50_000);
         _pair.Send(_pair.Server, sent);
-        Assert.Equal(sent, _pair.Take(_pair.Client));
+        Assert.Equal(sent, _pair.ReadAvailable(_pair.Client));
 
         Assert.Equal(SslProtocols.Tls13, _pair.Server.Protocol);
-        Assert.IsType<LibraryRecords>(RecordsOf(_pair.Server));
-        Assert.IsType<LibraryRecords>(RecordsOf(_pair.Client));
-        _pair.Settle();
+        Assert.IsType<OpenSslRecords>(RecordsOf(_pair.Server));
+        Assert.IsType<OpenSslRecords>(RecordsOf(_pair.Client));
+        _pair.CloseAndAssertClean();
     }
 
     [Theory]
@@ -140,91 +140,91 @@ public sealed partial class TlsRecordTests : IDisposable
         using var server = SslEngine.Accept(_pair.NewServer());
         ArrayBufferWriter<byte> fromClient = new();
         ArrayBufferWriter<byte> fromServer = new();
-        for (bool? isOver = false; isOver == false || fromServer.WrittenCount > 0; )
+        for (bool? isFinished = false; isFinished == false || fromServer.WrittenCount > 0; )
         {
-            _ = client.Shake(fromServer.WrittenSpan, fromClient);
-            if (fromServer.WrittenCount > 0 && isOver == true)
+            _ = client.Handshake(fromServer.WrittenSpan, fromClient);
+            if (fromServer.WrittenCount > 0 && isFinished == true)
                 _ = client.Read(fromServer.WrittenSpan, new byte[100], fromClient);
             fromServer.ResetWrittenCount();
             if (fromClient.WrittenCount > 0)
-                isOver = server.Shake(fromClient.WrittenSpan, fromServer);
+                isFinished = server.Handshake(fromClient.WrittenSpan, fromServer);
             fromClient.ResetWrittenCount();
         }
 
         Assert.Equal(version, server.Protocol);
-        Assert.Equal(tickets, HasTicket(OpenSsl.SessionOf(SslOf(client))));
+        Assert.Equal(tickets, HasTicket(OpenSsl.GetSession(SslOf(client))));
     }
 
     [Fact]
     public void A_key_that_has_sealed_enough_is_renewed_and_no_byte_is_lost()
     {
         var (one, other) = Connect();
-        using SealedRecords client = new(false, Key(false, 1), Key(true, 2), keyLife: 3);
-        using SealedRecords server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, Key(false, 1), Key(true, 2), recordsPerKey: 3);
+        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
         var sent = RandomBytes(20_000);
         List<byte> received = [];
-        for (var at = 0; at < sent.Length; at += 400)
+        for (var position = 0; position < sent.Length; position += 400)
         {
-            _pair.On(one, () =>
+            _pair.RunOn(one, () =>
             {
-                Assert.True(client.Seal(sent.AsSpan(at, 400), one));
+                Assert.True(client.Encrypt(sent.AsSpan(position, 400), one));
                 one.Flush();
             });
-            received.AddRange(OpenAll(server, other));
+            received.AddRange(DecryptAll(server, other));
         }
 
         Assert.Equal(sent, received);
 
         // 50 parts, and a new key after every third: the last but one part has begun one.
-        Assert.Equal(2UL, client.Describe([]).Sealed);
-        Assert.Equal(client.Describe([]).WritingSecret, server.Describe([]).ReadingSecret);
+        Assert.Equal(2UL, client.ExportState([]).WriteSequence);
+        Assert.Equal(client.ExportState([]).WriteSecret, server.ExportState([]).ReadSecret);
         one.Close();
         other.Close();
         _pair.Memory.Run();
     }
 
     [Fact]
-    public void OpenSSL_reads_us_is_read_and_may_ask_for_new_keys()
+    public void Records_and_key_updates_interoperate_with_OpenSSL()
     {
         var (one, other) = Connect();
         using var client = SslEngine.Connect(_pair.NewTarget());
         using var server = SslEngine.Accept(_pair.NewServer());
         ArrayBufferWriter<byte> fromClient = new();
         ArrayBufferWriter<byte> fromServer = new();
-        bool? isOver = false;
-        while (isOver == false)
+        bool? isFinished = false;
+        while (isFinished == false)
         {
-            _ = client.Shake(fromServer.WrittenSpan, fromClient);
+            _ = client.Handshake(fromServer.WrittenSpan, fromClient);
             fromServer.ResetWrittenCount();
-            isOver = server.Shake(fromClient.WrittenSpan, fromServer);
+            isFinished = server.Handshake(fromClient.WrittenSpan, fromServer);
             fromClient.ResetWrittenCount();
         }
 
-        Assert.True(isOver);
+        Assert.True(isFinished);
         var suite = RecordSuite.Find(server.CipherSuite)!;
-        using SealedRecords records = new(
+        using Tls13Records records = new(
             true,
-            new RecordKey(suite, server.ClientSecret, seals: false, 0),
-            new RecordKey(suite, server.ServerSecret, seals: true, (ulong)TlsRecord.Count(fromServer.WrittenSpan))
+            new RecordKey(suite, server.ClientSecret, encrypts: false, 0),
+            new RecordKey(suite, server.ServerSecret, encrypts: true, (ulong)TlsRecord.Count(fromServer.WrittenSpan))
         );
-        using LibraryRecords library = new(client);
-        _ = OpenAll(library, Arrive(other, one, fromServer.WrittenSpan.ToArray()));
+        using OpenSslRecords library = new(client);
+        _ = DecryptAll(library, Deliver(other, one, fromServer.WrittenSpan.ToArray()));
         for (var round = 0; round < 4; round++)
         {
             Assert.Equal(1, UpdateKeys(SslOf(client), round % 2));
-            var question = RandomBytes(100 + round);
-            _pair.On(one, () =>
+            var request = RandomBytes(100 + round);
+            _pair.RunOn(one, () =>
             {
-                Assert.True(library.Seal(question, one), library.Problem);
+                Assert.True(library.Encrypt(request, one), library.Problem);
                 one.Flush();
             });
-            Assert.Equal(question, OpenAll(records, other));
-            _pair.On(other, () =>
+            Assert.Equal(request, DecryptAll(records, other));
+            _pair.RunOn(other, () =>
             {
-                Assert.True(records.Seal(question, other));
+                Assert.True(records.Encrypt(request, other));
                 other.Flush();
             });
-            Assert.Equal(question, OpenAll(library, one));
+            Assert.Equal(request, DecryptAll(library, one));
         }
 
         one.Close();
@@ -233,23 +233,23 @@ public sealed partial class TlsRecordTests : IDisposable
     }
 
     [Fact]
-    public void A_record_in_another_place_is_no_record()
+    public void A_record_out_of_order_is_rejected()
     {
         var (one, other) = Connect();
-        using SealedRecords client = new(false, Key(false, 1), Key(true, 2, sequence: 1));
-        using SealedRecords server = new(true, Key(false, 2), Key(true, 1));
-        _pair.On(one, () =>
+        using Tls13Records client = new(false, Key(false, 1), Key(true, 2, sequence: 1));
+        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
+        _pair.RunOn(one, () =>
         {
-            Assert.True(client.Seal("replayed"u8, one));
+            Assert.True(client.Encrypt("replayed"u8, one));
             one.Flush();
         });
         List<RecordContent> kinds = [];
-        Assert.Empty(OpenAll(server, other, kinds));
-        Assert.Equal([RecordContent.Broken], kinds);
+        Assert.Empty(DecryptAll(server, other, kinds));
+        Assert.Equal([RecordContent.Invalid], kinds);
         Assert.Contains("bad record mac", server.Problem, StringComparison.Ordinal);
 
         // The other end receives the reason.
-        Assert.Empty(OpenAll(client, one, kinds));
+        Assert.Empty(DecryptAll(client, one, kinds));
         Assert.Equal("tlsv13 alert bad record mac", client.Problem);
         one.Close();
         other.Close();
@@ -257,24 +257,24 @@ public sealed partial class TlsRecordTests : IDisposable
     }
 
     [Fact]
-    public void A_connection_goes_on_from_its_description()
+    public void A_connection_resumes_from_its_exported_state()
     {
         var (one, other) = Connect();
-        using SealedRecords client = new(false, Key(false, 1), Key(true, 2));
-        SealedRecords server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, Key(false, 1), Key(true, 2));
+        Tls13Records server = new(true, Key(false, 2), Key(true, 1));
         for (var round = 0; round < 3; round++)
         {
             var sent = RandomBytes(50);
-            _pair.On(one, () =>
+            _pair.RunOn(one, () =>
             {
-                Assert.True(client.Seal(sent, one));
+                Assert.True(client.Encrypt(sent, one));
                 one.Flush();
             });
-            var described = server.Describe([]);
+            var state = server.ExportState([]);
             server.Dispose();
-            server = SealedRecords.Of(described);
-            Assert.All([.. described.ReadingSecret, .. described.WritingSecret], part => Assert.Equal(0, part));
-            Assert.Equal(sent, OpenAll(server, other));
+            server = Tls13Records.FromState(state);
+            Assert.All([.. state.ReadSecret, .. state.WriteSecret], part => Assert.Equal(0, part));
+            Assert.Equal(sent, DecryptAll(server, other));
         }
 
         server.Dispose();
@@ -304,15 +304,15 @@ public sealed partial class TlsRecordTests : IDisposable
     )
     {
         var (one, other) = Connect();
-        using SealedRecords client = new(false, Key(false, 1), Key(true, 9));
-        using SealedRecords server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, Key(false, 1), Key(true, 9));
+        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
         using var key = Key(true, 2);
-        byte[] sent = [.. Sealed(key, type, content), .. nextType > 0 ? Sealed(key, nextType, next) : []];
+        byte[] sent = [.. Encrypt(key, type, content), .. nextType > 0 ? Encrypt(key, nextType, next) : []];
         List<RecordContent> kinds = [];
 
-        Assert.Empty(OpenAll(server, Arrive(one, other, sent), kinds));
-        Assert.Equal(RecordContent.Broken, kinds[^1]);
-        Assert.Empty(OpenAll(client, one, kinds));
+        Assert.Empty(DecryptAll(server, Deliver(one, other, sent), kinds));
+        Assert.Equal(RecordContent.Invalid, kinds[^1]);
+        Assert.Empty(DecryptAll(client, one, kinds));
         Assert.Equal($"tlsv13 alert {alert}", client.Problem);
         one.Close();
         other.Close();
@@ -326,14 +326,14 @@ public sealed partial class TlsRecordTests : IDisposable
     public void A_record_has_16_KB_at_most(int size, string? alert)
     {
         var (one, other) = Connect();
-        using SealedRecords client = new(false, Key(false, 1), Key(true, 9));
-        using SealedRecords server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records client = new(false, Key(false, 1), Key(true, 9));
+        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
         using var key = Key(true, 2);
         List<RecordContent> kinds = [];
 
-        var received = OpenAll(server, Arrive(one, other, Sealed(key, 23, new string('x', size))), kinds);
+        var received = DecryptAll(server, Deliver(one, other, Encrypt(key, 23, new string('x', size))), kinds);
         Assert.Equal(alert is null ? size : 0, received.Length);
-        Assert.Empty(OpenAll(client, one, kinds));
+        Assert.Empty(DecryptAll(client, one, kinds));
         Assert.Equal(alert is null ? null : $"tlsv13 alert {alert}", client.Problem);
         one.Close();
         other.Close();
@@ -343,40 +343,40 @@ public sealed partial class TlsRecordTests : IDisposable
     [Theory]
     [InlineData(0, 33)]
     [InlineData(10, 200)]
-    public void Keys_may_be_renewed_for_ever_but_not_all_at_once(int secondsBetween, int count)
+    public void Keys_may_be_renewed_forever_but_not_all_at_once(int secondsBetween, int count)
     {
         var (one, other) = Connect();
-        using SealedRecords server = new(true, Key(false, 2), Key(true, 1));
+        using Tls13Records server = new(true, Key(false, 2), Key(true, 1));
         using var key = Key(true, 2);
         List<RecordContent> kinds = [];
         for (var i = 0; i < count; i++)
         {
-            _ = OpenAll(server, Arrive(one, other, Sealed(key, 22, "\u0018\0\0\u0001\0")), kinds);
-            key.Renew();
+            _ = DecryptAll(server, Deliver(one, other, Encrypt(key, 22, "\u0018\0\0\u0001\0")), kinds);
+            key.Rotate();
             _pair.Memory.Advance(TimeSpan.FromSeconds(secondsBetween));
         }
 
-        Assert.All(kinds.SkipLast(1), kind => Assert.Equal(RecordContent.Nothing, kind));
-        Assert.Equal(secondsBetween == 0 ? RecordContent.Broken : RecordContent.Nothing, kinds[^1]);
+        Assert.All(kinds.SkipLast(1), kind => Assert.Equal(RecordContent.Control, kind));
+        Assert.Equal(secondsBetween == 0 ? RecordContent.Invalid : RecordContent.Control, kinds[^1]);
         one.Close();
         other.Close();
         _pair.Memory.Run();
     }
 
     /// <summary>A record with any content, as another implementation might send it.</summary>
-    private static byte[] Sealed(RecordKey key, int type, string content)
+    private static byte[] Encrypt(RecordKey key, int type, string content)
     {
-        var size = TlsRecord.Header + content.Length + 1 + TlsRecord.Tag;
+        var size = TlsRecord.HeaderSize + content.Length + 1 + TlsRecord.TagSize;
         var record = new byte[size];
         (record[0], record[1], record[2]) = (23, 3, 3);
-        BinaryPrimitives.WriteUInt16BigEndian(record.AsSpan(3), (ushort)(size - TlsRecord.Header));
-        Encoding.Latin1.GetBytes(content, record.AsSpan(TlsRecord.Header));
-        record[TlsRecord.Header + content.Length] = (byte)type;
-        Assert.True(key.Seal(record));
+        BinaryPrimitives.WriteUInt16BigEndian(record.AsSpan(3), (ushort)(size - TlsRecord.HeaderSize));
+        Encoding.Latin1.GetBytes(content, record.AsSpan(TlsRecord.HeaderSize));
+        record[TlsRecord.HeaderSize + content.Length] = (byte)type;
+        Assert.True(key.Encrypt(record));
         return record;
     }
 
-    private Connection Arrive(Connection from, Connection to, byte[] bytes)
+    private Connection Deliver(Connection from, Connection to, byte[] bytes)
     {
         _pair.Send(from, bytes);
         return to;

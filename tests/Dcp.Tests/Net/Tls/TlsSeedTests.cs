@@ -10,7 +10,7 @@ public sealed class TlsSeedTests
     /// <summary>
     /// A conversation under random order and random faults: it fails cleanly, or every byte is right.
     /// </summary>
-    private static void Play(int seed)
+    private static void RunScenario(int seed)
     {
         FaultTransport? faults = null;
         using TlsPair pair = new(new MemorySettings { Reactors = 2, Seed = seed }, memory =>
@@ -22,7 +22,7 @@ public sealed class TlsSeedTests
         Assert.True(
             pair.ClientResult.Connection is not null
                 || pair.ClientResult.Error is not null
-                || pair.Memory.Reactors.All(r => r.Connections == 0),
+                || pair.Memory.Reactors.All(r => r.ConnectionCount == 0),
             faults!.Describe()
         );
         if (pair is { ClientResult.Connection: { } client, ServerResult.Connection: { } server })
@@ -31,17 +31,17 @@ public sealed class TlsSeedTests
             new Random(seed).NextBytes(sent);
             pair.Send(client, sent);
             pair.Memory.Advance(TimeSpan.FromSeconds(5));
-            var came = pair.Take(server);
-            Assert.True(came.AsSpan().SequenceEqual(sent.AsSpan(0, came.Length)), faults!.Describe());
-            if (server.Error == 0 && client.Error == 0 && !server.InputEnded && client.Unsent == 0)
-                Assert.Equal(sent.Length, came.Length);
+            var received = pair.ReadAvailable(server);
+            Assert.True(received.AsSpan().SequenceEqual(sent.AsSpan(0, received.Length)), faults!.Describe());
+            if (server.Error == 0 && client.Error == 0 && !server.InputEnded && client.UnsentBytes == 0)
+                Assert.Equal(sent.Length, received.Length);
         }
 
-        pair.Settle();
+        pair.CloseAndAssertClean();
         Sessions.AssertNothingLeft(pair.Memory);
     }
 
     [Fact]
     public void After_random_faults_nothing_is_left_open_and_all_data_is_correct() =>
-        Gen.Int.Seeded().Sample(Play, iter: 60, threads: 1);
+        Gen.Int.Seeded().Sample(RunScenario, iter: 60, threads: 1);
 }

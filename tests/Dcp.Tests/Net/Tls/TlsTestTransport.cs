@@ -7,7 +7,7 @@ namespace Dcp.Tests.Net.Tls;
 /// <summary>Uses TLS on every connection of another transport.</summary>
 internal sealed class TlsTestTransport : Transport
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Transport _inner;
     private readonly TlsServer _server;
@@ -17,9 +17,9 @@ internal sealed class TlsTestTransport : Transport
     {
         _inner = inner;
         using PemDirectory files = new();
-        _server = TlsPair.Loaded(files.Files(Certificates.Server).LoadServer(false));
+        _server = TlsPair.AssertLoaded(files.Files(Certificates.Server).LoadServer(false));
         _client = new TlsTarget(
-            TlsPair.Loaded(files.Files(null, Certificates.Authority).LoadClient(TlsCheck.AuthorityAndName)),
+            TlsPair.AssertLoaded(files.Files(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)),
             "db.example.com"
         );
         foreach (var reactor in inner.Reactors)
@@ -30,14 +30,14 @@ internal sealed class TlsTestTransport : Transport
 
     public override IReadOnlyList<Reactor> Reactors => _inner.Reactors;
 
-    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> accepted) =>
-        _inner.Listen(endPoint, settings, connection => _ = AcceptAsync(connection, accepted));
+    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
+        _inner.Listen(endPoint, settings, connection => _ = AcceptAsync(connection, onAccepted));
 
     public override ValueTask DisposeAsync() => _inner.DisposeAsync();
 
     private async Task AcceptAsync(Connection connection, Action<Connection> accepted)
     {
-        var result = await TlsConnection.AcceptAsync(connection, _server, Limit);
+        var result = await TlsConnection.AcceptAsync(connection, _server, HandshakeTimeout);
         if (result.Connection is not null)
             accepted(result.Connection);
     }

@@ -1,4 +1,4 @@
-using Dcp.Net.Kernel;
+using Dcp.Net.Interop;
 using Dcp.Net.Uring;
 
 namespace Dcp.Tests.Net.Uring;
@@ -8,7 +8,7 @@ public sealed class RingTests
     private const byte OpNop = 0;
 
     [UringFact]
-    public void A_full_submission_queue_is_submitted_to_make_room()
+    public void A_full_submission_queue_is_submitted_to_free_capacity()
     {
         using Ring ring = new(8, 64);
         ring.Enable();
@@ -54,7 +54,7 @@ public sealed class RingTests
         var thread = new Thread(ring.Enable);
         thread.Start();
         thread.Join();
-        ring.Next().OpCode = OpNop;
+        ring.GetSqe().OpCode = OpNop;
         Assert.InRange(ring.Enter(0, 0), int.MinValue, -1);
     }
 
@@ -62,7 +62,7 @@ public sealed class RingTests
     {
         for (var i = 0; i < count; i++)
         {
-            ref var sqe = ref ring.Next();
+            ref var sqe = ref ring.GetSqe();
             sqe.OpCode = OpNop;
             sqe.UserData = (ulong)i;
         }
@@ -71,10 +71,10 @@ public sealed class RingTests
     private static List<int> Take(Ring ring)
     {
         List<int> taken = [];
-        var (head, tail) = ring.Completed();
+        var (head, tail) = ring.GetCompletionRange();
         while (head != tail)
-            taken.Add((int)ring.Completion(head++).UserData);
-        ring.Release(head);
+            taken.Add((int)ring.GetCqe(head++).UserData);
+        ring.AdvanceCq(head);
         return taken;
     }
 }

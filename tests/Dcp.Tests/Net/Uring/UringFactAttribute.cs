@@ -7,5 +7,5 @@ namespace Dcp.Tests.Net.Uring;
 public sealed class UringFactAttribute : FactAttribute
 {
     public UringFactAttribute([CallerFilePath] string? file = null, [CallerLineNumber] int line = -1)
-        : base(file, line) => Skip = UringProbe.Refusal();
+        : base(file, line) => Skip = UringProbe.GetUnavailableReason();
 }

@@ -6,15 +6,15 @@ namespace Dcp.Tests.Simulation.Fuzz;
 /// <summary>Valid messages that clients send after their login. Each contains its own token.</summary>
 internal static class ClientCorpus
 {
-    internal static List<byte[]> Take(System.Random random, string token)
+    internal static List<byte[]> Generate(System.Random random, string token)
     {
         List<byte[]> messages = [];
         for (var left = random.Next(1, 4); left > 0; left--)
-            messages.AddRange(Part(random, token));
+            messages.AddRange(GenerateRequest(random, token));
         return messages;
     }
 
-    private static byte[][] Part(System.Random random, string token) =>
+    private static byte[][] GenerateRequest(System.Random random, string token) =>
         random.Next(16) switch
         {
             0 => [Query($"echo {token}")],
@@ -61,7 +61,7 @@ internal static class ClientCorpus
                 Bind("c"),
                 Execute,
                 CopyData(token),
-                Written.Bytes(output => FrontendMessages.WriteCopyFail(output, token)),
+                MessageBytes.From(output => FrontendMessages.WriteCopyFail(output, token)),
                 Sync,
             ],
             10 => [Query("copy out 3 50"), Query($"rows 3 40; echo {token}")],
@@ -78,7 +78,7 @@ internal static class ClientCorpus
                 Parse("", "begin"),
                 Bind(""),
                 Execute,
-                Written.Bytes(FrontendMessages.WriteFlush),
+                MessageBytes.From(FrontendMessages.WriteFlush),
                 Parse("", $"echo {token}"),
                 Bind(""),
                 Execute,
@@ -104,30 +104,30 @@ internal static class ClientCorpus
             ],
         };
 
-    private static byte[] Execute => Written.Bytes(output => FrontendMessages.WriteExecute(output, ""u8));
+    private static byte[] Execute => MessageBytes.From(output => FrontendMessages.WriteExecute(output, ""u8));
 
-    private static byte[] Sync => Written.Bytes(FrontendMessages.WriteSync);
+    private static byte[] Sync => MessageBytes.From(FrontendMessages.WriteSync);
 
-    private static byte[] CopyDone => Written.Bytes(FrontendMessages.WriteCopyDone);
+    private static byte[] CopyDone => MessageBytes.From(FrontendMessages.WriteCopyDone);
 
-    private static byte[] Query(string sql) => Written.Bytes(output => FrontendMessages.WriteQuery(output, sql));
+    private static byte[] Query(string sql) => MessageBytes.From(output => FrontendMessages.WriteQuery(output, sql));
 
     private static byte[] Parse(string name, string sql) =>
-        Written.Bytes(output => FrontendMessages.WriteParse(output, name, sql));
+        MessageBytes.From(output => FrontendMessages.WriteParse(output, name, sql));
 
     private static byte[] Bind(string name, params string[] values) =>
-        Written.Bytes(output =>
+        MessageBytes.From(output =>
             FrontendMessages.WriteBind(output, "", name, [], [.. values.Select(Encoding.UTF8.GetBytes)], [])
         );
 
     private static byte[] Describe(ObjectKind kind, string name) =>
-        Written.Bytes(output => FrontendMessages.WriteDescribe(output, kind, Encoding.UTF8.GetBytes(name)));
+        MessageBytes.From(output => FrontendMessages.WriteDescribe(output, kind, Encoding.UTF8.GetBytes(name)));
 
     private static byte[] Close(string name) =>
-        Written.Bytes(output =>
+        MessageBytes.From(output =>
             FrontendMessages.WriteClose(output, ObjectKind.Statement, Encoding.UTF8.GetBytes(name))
         );
 
     private static byte[] CopyData(string data) =>
-        Written.Bytes(output => FrontendMessages.WriteCopyData(output, Encoding.UTF8.GetBytes(data)));
+        MessageBytes.From(output => FrontendMessages.WriteCopyData(output, Encoding.UTF8.GetBytes(data)));
 }

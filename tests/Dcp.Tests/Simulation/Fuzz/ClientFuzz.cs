@@ -1,8 +1,8 @@
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// Clients that have logged in, one or two at a time, send spoilt requests over the servers that the well-behaved one
-/// uses too.
+/// Clients that have logged in, one or two at a time, send corrupted requests over the servers that the well-behaved
+/// one uses too.
 /// </summary>
 internal sealed class ClientFuzz(int seed) : FuzzRun(seed)
 {
@@ -16,37 +16,37 @@ internal sealed class ClientFuzz(int seed) : FuzzRun(seed)
             Reactors = Seed % 3 == 0 ? 2 : 1,
         };
 
-    protected override void Try(World world)
+    protected override void RunCase(World world)
     {
-        var one = (Peer: world.ConnectRaw(), Token: Token());
-        var streams = Stream(one.Token);
+        var one = (Peer: world.ConnectRaw(), Token: NextToken());
+        var streams = CreateStream(one.Token);
         if (Random.Next(3) > 0)
         {
             Send(world, one.Peer, streams);
         }
         else
         {
-            var two = (Peer: world.ConnectRaw(), Token: Token());
-            using var first = Mutator.Portions(streams).GetEnumerator();
-            using var second = Mutator.Portions(Stream(two.Token)).GetEnumerator();
-            for (var more = true; more; )
+            var two = (Peer: world.ConnectRaw(), Token: NextToken());
+            using var first = Mutator.Split(streams).GetEnumerator();
+            using var second = Mutator.Split(CreateStream(two.Token)).GetEnumerator();
+            for (var hasMore = true; hasMore; )
             {
-                more = Next(first, one.Peer) | Next(second, two.Peer);
+                hasMore = TrySendNext(first, one.Peer) | TrySendNext(second, two.Peer);
                 world.Run();
             }
 
-            Leave(world, two.Peer);
-            AssertOwn(two.Peer.Take(two.Peer.Available), two.Token);
+            Disconnect(world, two.Peer);
+            AssertNoForeignToken(two.Peer.ReadBuffered(two.Peer.Available), two.Token);
         }
 
-        Leave(world, one.Peer);
-        AssertOwn(one.Peer.Take(one.Peer.Available), one.Token);
+        Disconnect(world, one.Peer);
+        AssertNoForeignToken(one.Peer.ReadBuffered(one.Peer.Available), one.Token);
     }
 
-    private List<byte[]> Stream(string token) =>
-        Mutator.Spoil([Written.Startup("bob", "app"), .. ClientCorpus.Take(Random, token)], first: 1);
+    private List<byte[]> CreateStream(string token) =>
+        Mutator.Corrupt([MessageBytes.Startup("bob", "app"), .. ClientCorpus.Generate(Random, token)], first: 1);
 
-    private static bool Next(IEnumerator<byte[]> portions, MemoryPeer peer)
+    private static bool TrySendNext(IEnumerator<byte[]> portions, MemoryPeer peer)
     {
         if (!peer.Connection.IsAlive || !portions.MoveNext())
             return false;

@@ -14,12 +14,12 @@ internal static class FuzzBudget
     /// <summary>The seeds of a run that tries so many cases when nothing else is said.</summary>
     internal static IEnumerable<int> Batches(int cases) =>
         Enumerable.Range(
-            Setting("DCP_FUZZ_FIRST", 1),
-            Math.Max(1, (int)(cases * (long)Setting("DCP_FUZZ_CASES", 100) / 100 / BatchSize))
+            ReadIntVariable("DCP_FUZZ_FIRST", 1),
+            Math.Max(1, (int)(cases * (long)ReadIntVariable("DCP_FUZZ_CASES", 100) / 100 / BatchSize))
         );
 
-    private static int Setting(string name, int otherwise) =>
+    private static int ReadIntVariable(string name, int fallback) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var value)
             ? value
-            : otherwise;
+            : fallback;
 }

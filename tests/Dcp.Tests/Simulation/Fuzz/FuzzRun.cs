@@ -5,12 +5,12 @@ namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
 /// A world with a well-behaved client, in which one invalid stream after another is sent. After each, the client must
-/// have its own answer and no data of others, the sender must not have received any data of others either, and its
+/// have its own response and no data of others, the sender must not have received any data of others either, and its
 /// connections must be closed. At the end nothing may be left open.
 /// </summary>
 internal abstract class FuzzRun(int seed)
 {
-    private readonly Queue<string> _foreign = new();
+    private readonly Queue<string> _foreignTokens = new();
 
     protected System.Random Random { get; } = new(seed);
 
@@ -20,11 +20,11 @@ internal abstract class FuzzRun(int seed)
 
     protected abstract WorldOptions Options { get; }
 
-    /// <summary>The database that the well-behaved client uses, and the spoilt streams too.</summary>
+    /// <summary>The database that the well-behaved client uses, and the corrupted streams too.</summary>
     protected virtual string Database => "app";
 
     /// <summary>Maximum time that the well-behaved client may have to wait, in seconds.</summary>
-    protected virtual int Patience => 0;
+    protected virtual int MaxWait => 0;
 
     internal static async Task RunAsync(int cases, Func<int, FuzzRun> create)
     {
@@ -44,34 +44,34 @@ internal abstract class FuzzRun(int seed)
     }
 
     /// <summary>One case, to its end: the connections that it has made are closed when it returns.</summary>
-    protected abstract void Try(World world);
+    protected abstract void RunCase(World world);
 
     protected virtual void Prepare(World world) { }
 
     /// <summary>A unique text. Another connection than its owner's must never receive it.</summary>
-    protected string Token()
+    protected string NextToken()
     {
         Span<char> token = stackalloc char[10];
         for (var i = 0; i < token.Length; i++)
             token[i] = (char)('A' + Random.Next(26));
-        _foreign.Enqueue(new string(token));
-        if (_foreign.Count > 8)
-            _foreign.Dequeue();
+        _foreignTokens.Enqueue(new string(token));
+        if (_foreignTokens.Count > 8)
+            _foreignTokens.Dequeue();
         return new string(token);
     }
 
     /// <summary>Checks that the bytes of a connection have no token of another one.</summary>
-    protected void AssertOwn(ReadOnlySpan<byte> bytes, string own)
+    protected void AssertNoForeignToken(ReadOnlySpan<byte> bytes, string ownToken)
     {
         Span<byte> searched = stackalloc byte[16];
-        foreach (var token in _foreign)
+        foreach (var token in _foreignTokens)
         {
-            if (token == own)
+            if (token == ownToken)
                 continue;
             var length = Encoding.ASCII.GetBytes(token, searched);
             Assert.True(
                 bytes.IndexOf(searched[..length]) < 0,
-                $"{own} has seen {token} of somebody else: {Encoding.Latin1.GetString(bytes)}"
+                $"{ownToken} has seen {token} of somebody else: {Encoding.Latin1.GetString(bytes)}"
             );
         }
     }
@@ -79,7 +79,7 @@ internal abstract class FuzzRun(int seed)
     /// <summary>Sends a stream in portions, runs the world in between, and closes in one way or another.</summary>
     protected void Send(World world, MemoryPeer peer, IEnumerable<byte[]> messages)
     {
-        foreach (var portion in Mutator.Portions(messages))
+        foreach (var portion in Mutator.Split(messages))
         {
             if (!peer.Connection.IsAlive)
                 break;
@@ -88,7 +88,7 @@ internal abstract class FuzzRun(int seed)
         }
     }
 
-    protected void Leave(World world, MemoryPeer peer)
+    protected void Disconnect(World world, MemoryPeer peer)
     {
         switch (Random.Next(3))
         {
@@ -123,9 +123,9 @@ internal abstract class FuzzRun(int seed)
         witness.Transcript = [];
         for (var i = 0; i < FuzzBudget.BatchSize; i++)
         {
-            Try(world);
-            witness = Ask(world, witness);
-            Assert.Equal(1, world.Pooler.Host.Clients);
+            RunCase(world);
+            witness = QueryWitness(world, witness);
+            Assert.Equal(1, world.Pooler.Host.ClientCount);
             done();
         }
 
@@ -133,25 +133,25 @@ internal abstract class FuzzRun(int seed)
             line.Contains("an internal error", StringComparison.Ordinal)
         );
         Assert.True(failed is null, failed);
-        witness.Leave();
-        End(world);
+        witness.Terminate();
+        Finish(world);
         world.AssertClean();
     }
 
-    protected virtual void End(World world) { }
+    protected virtual void Finish(World world) { }
 
-    private SimClient Ask(World world, SimClient witness)
+    private SimClient QueryWitness(World world, SimClient witness)
     {
-        var token = Token();
+        var token = NextToken();
         if (Random.Next(2) == 0)
-            witness.Query($"echo {token}");
+            witness.SendQuery($"echo {token}");
         else
-            witness.Extended($"echo {token}");
+            witness.SendExtended($"echo {token}");
         world.Run();
-        if (witness.Answers == 0)
-            world.AdvanceSeconds(Patience);
-        Assert.Equal(token, witness.Take().Row);
-        AssertOwn(Encoding.Latin1.GetBytes(string.Join('\n', witness.Transcript!)), token);
+        if (witness.ResponseCount == 0)
+            world.AdvanceSeconds(MaxWait);
+        Assert.Equal(token, witness.ReadResponse().Row);
+        AssertNoForeignToken(Encoding.Latin1.GetBytes(string.Join('\n', witness.Transcript!)), token);
         witness.Transcript!.Clear();
         return witness;
     }

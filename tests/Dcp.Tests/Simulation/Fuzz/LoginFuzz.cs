@@ -16,36 +16,39 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
 
     protected override WorldOptions Options => new() { Settings = $"auth_type = {Method}\nscram_iterations = 4096" };
 
-    protected override void Try(World world)
+    protected override void RunCase(World world)
     {
-        var knows = Random.Next(2) == 0;
-        var token = Token();
+        var knowsPassword = Random.Next(2) == 0;
+        var token = NextToken();
         var peer = world.ConnectRaw();
         using MessageAssembler assembler = new(64 * 1024);
-        BackendLogin login = new(ServerCredentials.FromPassword("bob", knows ? World.Password : "wrong"));
-        var letIn = false;
-        List<byte> heard = [];
-        peer.Activity = _ => Answer(peer, assembler, login, heard, ref letIn);
-        Send(world, peer, Mutator.Spoil([.. Requests(), Startup()], untyped: 4));
-        if (letIn && knows && peer.Connection.IsAlive)
-            Send(world, peer, [Written.Bytes(output => FrontendMessages.WriteQuery(output, $"echo {token}"))]);
-        Leave(world, peer);
-        // After too many attempts a client has to wait for its answer, which must not delay others.
-        if (world.Pooler.Host.Clients > 1 || Random.Next(20) == 0)
+        BackendLogin login = new(ServerCredentials.FromPassword("bob", knowsPassword ? World.Password : "wrong"));
+        var isAuthenticated = false;
+        List<byte> received = [];
+        peer.Activity = _ => Respond(peer, assembler, login, received, ref isAuthenticated);
+        Send(world, peer, Mutator.Corrupt([.. Requests(), Startup()], untyped: 4));
+        if (isAuthenticated && knowsPassword && peer.Connection.IsAlive)
+            Send(world, peer, [MessageBytes.From(output => FrontendMessages.WriteQuery(output, $"echo {token}"))]);
+        Disconnect(world, peer);
+        // After too many attempts a client has to wait for its response, which must not delay others.
+        if (world.Pooler.Host.ClientCount > 1 || Random.Next(20) == 0)
             world.AdvanceSeconds(2);
-        heard.AddRange(peer.Take(peer.Available));
-        AssertOwn(heard.ToArray(), token);
-        Assert.False(letIn && !knows && Method != "trust", "somebody with a wrong password was let in");
+        received.AddRange(peer.ReadBuffered(peer.Available));
+        AssertNoForeignToken(received.ToArray(), token);
+        Assert.False(
+            isAuthenticated && !knowsPassword && Method != "trust",
+            "somebody with a wrong password was let in"
+        );
     }
 
     private IEnumerable<byte[]> Requests()
     {
         if (Random.Next(4) == 0)
-            yield return Written.Bytes(FrontendMessages.WriteSslRequest);
+            yield return MessageBytes.From(FrontendMessages.WriteSslRequest);
         if (Random.Next(8) == 0)
-            yield return Written.Bytes(FrontendMessages.WriteGssEncRequest);
+            yield return MessageBytes.From(FrontendMessages.WriteGssEncRequest);
         if (Random.Next(16) == 0)
-            yield return Written.Bytes(output =>
+            yield return MessageBytes.From(output =>
                 FrontendMessages.WriteCancelRequest(output, Random.Next(3000), [1, 2, 3, 4])
             );
     }
@@ -58,7 +61,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
             1 => [new("TimeZone", "Zone/2"), new("application_name", "fuzz")],
             _ => [new("options", @"-c TimeZone=Zone\ 3 --statement-timeout=5 -S 1"), new("_pq_.x", "y")],
         };
-        return Written.Bytes(output =>
+        return MessageBytes.From(output =>
             FrontendMessages.WriteStartupMessage(
                 output,
                 StartupCode.Protocol30,
@@ -67,18 +70,18 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
         );
     }
 
-    private void Answer(
+    private void Respond(
         MemoryPeer peer,
         MessageAssembler assembler,
         BackendLogin login,
-        List<byte> heard,
-        ref bool letIn
+        List<byte> received,
+        ref bool isAuthenticated
     )
     {
-        var bytes = peer.Take(peer.Available);
-        heard.AddRange(bytes);
+        var bytes = peer.ReadBuffered(peer.Available);
+        received.AddRange(bytes);
         ReadOnlySpan<byte> rest = bytes;
-        if (rest.StartsWith("N"u8) && heard.Count == bytes.Length)
+        if (rest.StartsWith("N"u8) && received.Count == bytes.Length)
             rest = rest[1..];
         while (!rest.IsEmpty && login.Failure is null)
         {
@@ -87,12 +90,12 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
             if (result != AssembleResult.Message)
                 return;
             if (type == 'R' && body is [0, 0, 0, 0])
-                letIn = true;
-            if (letIn || type is not (byte)'R')
+                isAuthenticated = true;
+            if (isAuthenticated || type is not (byte)'R')
                 continue;
             ArrayBufferWriter<byte> output = new();
             login.Receive(type, body, output);
-            foreach (var message in Mutator.Spoil([output.WrittenSpan.ToArray()]))
+            foreach (var message in Mutator.Corrupt([output.WrittenSpan.ToArray()]))
             {
                 if (peer.Connection.IsAlive)
                     peer.Write(message);

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// Spoils a stream of messages by its structure: lengths, types, order, ends and bytes. Sometimes it leaves it as it
+/// Corrupts a stream of messages by its structure: lengths, types, order, ends and bytes. Sometimes it leaves it as it
 /// is. The same random numbers give the same stream.
 /// </summary>
 internal sealed class Mutator(System.Random random)
@@ -27,11 +27,11 @@ internal sealed class Mutator(System.Random random)
         int.MinValue,
     ];
 
-    /// <param name="first">The first message that may be spoiled.</param>
+    /// <param name="first">The first message that may be corrupted.</param>
     /// <param name="untyped">Number of messages at the beginning that have no type byte.</param>
-    internal List<byte[]> Spoil(IReadOnlyList<byte[]> messages, int first = 0, int untyped = 0)
+    internal List<byte[]> Corrupt(IReadOnlyList<byte[]> messages, int first = 0, int untyped = 0)
     {
-        List<byte[]> spoilt = [.. messages];
+        List<byte[]> corrupted = [.. messages];
         for (
             var left = random.Next(8) switch
             {
@@ -40,15 +40,15 @@ internal sealed class Mutator(System.Random random)
                 < 7 => 2,
                 _ => 5,
             };
-            left > 0 && spoilt.Count > first;
+            left > 0 && corrupted.Count > first;
             left--
         )
-            SpoilOne(spoilt, random.Next(first, spoilt.Count), first, untyped);
-        return spoilt;
+            CorruptOne(corrupted, random.Next(first, corrupted.Count), first, untyped);
+        return corrupted;
     }
 
     /// <summary>Cuts a stream into portions that are sent apart.</summary>
-    internal IEnumerable<byte[]> Portions(IEnumerable<byte[]> messages)
+    internal IEnumerable<byte[]> Split(IEnumerable<byte[]> messages)
     {
         var bytes = messages.SelectMany(message => message).ToArray();
         var portions = random.Next(4) switch
@@ -58,68 +58,68 @@ internal sealed class Mutator(System.Random random)
             2 => 3,
             _ => 5,
         };
-        var at = 0;
-        for (; portions > 1 && at < bytes.Length; portions--)
+        var position = 0;
+        for (; portions > 1 && position < bytes.Length; portions--)
         {
             var length =
                 random.Next(2) == 0
-                    ? random.Next(1, Math.Min(8, bytes.Length - at) + 1)
-                    : random.Next(1, bytes.Length - at + 1);
-            yield return bytes[at..(at + length)];
-            at += length;
+                    ? random.Next(1, Math.Min(8, bytes.Length - position) + 1)
+                    : random.Next(1, bytes.Length - position + 1);
+            yield return bytes[position..(position + length)];
+            position += length;
         }
 
-        yield return bytes[at..];
+        yield return bytes[position..];
     }
 
-    private void SpoilOne(List<byte[]> messages, int at, int first, int untyped)
+    private void CorruptOne(List<byte[]> messages, int position, int first, int untyped)
     {
-        var message = messages[at];
-        var lengthAt = at < untyped ? 0 : 1;
+        var message = messages[position];
+        var lengthAt = position < untyped ? 0 : 1;
         switch (random.Next(12))
         {
             case 0:
-                messages.RemoveAt(at);
+                messages.RemoveAt(position);
                 break;
             case 1:
-                messages.Insert(at, message);
+                messages.Insert(position, message);
                 break;
             case 2:
                 var other = random.Next(first, messages.Count);
-                (messages[at], messages[other]) = (messages[other], message);
+                (messages[position], messages[other]) = (messages[other], message);
                 break;
             case 3:
-                messages[at] = message[..random.Next(message.Length)];
+                messages[position] = message[..random.Next(message.Length)];
                 break;
             case 4:
-                messages[at] = WithLength(message, lengthAt, s_lengths[random.Next(s_lengths.Length)]);
+                messages[position] = WithLength(message, lengthAt, s_lengths[random.Next(s_lengths.Length)]);
                 break;
             case 5 when message.Length >= lengthAt + 4:
-                messages[at] = WithLength(
+                messages[position] = WithLength(
                     message,
                     lengthAt,
                     BinaryPrimitives.ReadInt32BigEndian(message.AsSpan(lengthAt)) + random.Next(-3, 4)
                 );
                 break;
             case 6 when lengthAt == 1 && message.Length > 0:
-                messages[at] =
+                messages[position] =
                 [
                     (byte)(random.Next(2) == 0 ? "BCdcfDEHFpPQSX"[random.Next(14)] : random.Next(256)),
                     .. message[1..],
                 ];
                 break;
             case 7:
-                messages.Insert(at, Garbage(random.Next(1, 40)));
+                messages.Insert(position, Garbage(random.Next(1, 40)));
                 break;
             case 8:
-                messages.RemoveRange(at, messages.Count - at);
+                messages.RemoveRange(position, messages.Count - position);
                 break;
             case 9:
-                var place = random.Next(message.Length + 1);
-                messages[at] = [.. message[..place], .. Garbage(random.Next(1, 8)), .. message[place..]];
+                var offset = random.Next(message.Length + 1);
+                messages[position] = [.. message[..offset], .. Garbage(random.Next(1, 8)), .. message[offset..]];
                 break;
             default:
-                messages[at] = Flip(message);
+                messages[position] = Flip(message);
                 break;
         }
     }
@@ -139,12 +139,12 @@ internal sealed class Mutator(System.Random random)
         return bytes;
     }
 
-    private static byte[] WithLength(byte[] message, int at, int length)
+    private static byte[] WithLength(byte[] message, int position, int length)
     {
-        if (message.Length < at + 4)
+        if (message.Length < position + 4)
             return message;
         var copy = (byte[])message.Clone();
-        BinaryPrimitives.WriteInt32BigEndian(copy.AsSpan(at), length);
+        BinaryPrimitives.WriteInt32BigEndian(copy.AsSpan(position), length);
         return copy;
     }
 }

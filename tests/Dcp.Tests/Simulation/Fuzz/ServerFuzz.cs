@@ -5,7 +5,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// A database that answers some of its clients with spoilt streams. Each carries the client's token, which the next
+/// A database that answers some of its clients with corrupted streams. Each carries the client's token, which the next
 /// client of the same server must not see.
 /// </summary>
 internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
@@ -13,7 +13,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     private static readonly IPEndPoint s_back = new(IPAddress.Parse("10.0.0.2"), 5432);
 
     private readonly List<MemoryPeer> _servers = [];
-    private bool _spoilsLogins;
+    private bool _corruptsLogins;
 
     protected override WorldOptions Options =>
         new()
@@ -29,35 +29,35 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     /// A server that has said half of something may be waiting for the rest when the pooler asks it something:
     /// server_connect_timeout. If its client has disconnected meanwhile: abandoned_timeout.
     /// </summary>
-    protected override int Patience => 20;
+    protected override int MaxWait => 20;
 
     protected override void Prepare(World world) => MemoryPeer.Listen(world.Network, s_back, Serve);
 
-    protected override void Try(World world)
+    protected override void RunCase(World world)
     {
-        _spoilsLogins = Random.Next(16) == 0;
-        if (_spoilsLogins)
+        _corruptsLogins = Random.Next(16) == 0;
+        if (_corruptsLogins)
         {
             foreach (var pool in world.Pools.All)
                 pool.CloseAll("the next login is spoilt");
             world.Run();
         }
 
-        var token = Token();
+        var token = NextToken();
         var peer = world.ConnectRaw();
-        peer.Write([.. Written.Startup("bob", "evil"), .. Request(token)]);
+        peer.Write([.. MessageBytes.Startup("bob", "evil"), .. Request(token)]);
         world.Run();
-        if (_spoilsLogins)
+        if (_corruptsLogins)
             world.AdvanceSeconds(1);
-        Leave(world, peer);
-        AssertOwn(peer.Take(peer.Available), token);
-        if (!_spoilsLogins)
+        Disconnect(world, peer);
+        AssertNoForeignToken(peer.ReadBuffered(peer.Available), token);
+        if (!_corruptsLogins)
             return;
-        _spoilsLogins = false;
+        _corruptsLogins = false;
         world.AdvanceSeconds(20);
     }
 
-    protected override void End(World world)
+    protected override void Finish(World world)
     {
         foreach (var pool in world.Pools.All)
             pool.CloseAll("the end");
@@ -70,8 +70,8 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     private byte[] Request(string token) =>
         Random.Next(3) switch
         {
-            0 => Written.Bytes(output => FrontendMessages.WriteQuery(output, $"spoil {token}")),
-            1 => Written.Bytes(output =>
+            0 => MessageBytes.From(output => FrontendMessages.WriteQuery(output, $"spoil {token}")),
+            1 => MessageBytes.From(output =>
             {
                 FrontendMessages.WriteParse(output, "", $"spoil {token}");
                 FrontendMessages.WriteBind(output, "", "", [], [], []);
@@ -79,7 +79,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
                 FrontendMessages.WriteExecute(output, ""u8);
                 FrontendMessages.WriteSync(output);
             }),
-            _ => Written.Bytes(output =>
+            _ => MessageBytes.From(output =>
             {
                 FrontendMessages.WriteParse(output, "named", $"spoil {token}");
                 FrontendMessages.WriteBind(output, "", "named", [], [], []);
@@ -95,10 +95,10 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         MessageAssembler assembler = new(1024 * 1024);
         var started = false;
         var sql = "";
-        List<byte[]> owed = [];
+        List<byte[]> pending = [];
         peer.Activity = _ =>
         {
-            ReadOnlySpan<byte> bytes = peer.Take(peer.Available);
+            ReadOnlySpan<byte> bytes = peer.ReadBuffered(peer.Available);
             while (!bytes.IsEmpty && peer.Connection.IsAlive)
             {
                 byte type = 0;
@@ -112,14 +112,18 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
                     break;
                 if (type is (byte)'Q' or (byte)'P')
                     sql = Encoding.UTF8.GetString(body).Replace("\0", " ", StringComparison.Ordinal).Trim();
-                owed.AddRange(started ? Reply((FrontendCode)type, sql) : Welcome());
+                pending.AddRange(started ? Reply((FrontendCode)type, sql) : CreateLoginResponse());
                 var isDue = !started || type is (byte)'Q' or (byte)'S';
                 if (isDue)
-                    Tell(peer, owed, started ? sql.Contains("spoil", StringComparison.Ordinal) : _spoilsLogins);
+                    SendMessages(
+                        peer,
+                        pending,
+                        started ? sql.Contains("spoil", StringComparison.Ordinal) : _corruptsLogins
+                    );
                 if (isDue)
                 {
-                    owed.Clear();
-                    // The invalid bytes replace the answer to that request, not to a Sync before the next one.
+                    pending.Clear();
+                    // The invalid bytes replace the response to that request, not to a Sync before the next one.
                     sql = "";
                 }
 
@@ -131,22 +135,22 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         };
     }
 
-    private void Tell(MemoryPeer peer, List<byte[]> messages, bool spoilt)
+    private void SendMessages(MemoryPeer peer, List<byte[]> messages, bool isCorrupted)
     {
-        if (spoilt)
-            messages = Mutator.Spoil(messages);
+        if (isCorrupted)
+            messages = Mutator.Corrupt(messages);
         peer.Write([.. messages.SelectMany(message => message)]);
-        if (spoilt && Random.Next(20) == 0)
+        if (isCorrupted && Random.Next(20) == 0)
             peer.Close();
     }
 
-    private static List<byte[]> Welcome() =>
+    private static List<byte[]> CreateLoginResponse() =>
         [
-            Written.Bytes(BackendMessages.WriteAuthenticationOk),
-            Written.Bytes(output => BackendMessages.WriteParameterStatus(output, "client_encoding", "UTF8")),
-            Written.Bytes(output => BackendMessages.WriteParameterStatus(output, "TimeZone", "UTC")),
-            Written.Bytes(output => BackendMessages.WriteBackendKeyData(output, 77, [1, 2, 3, 4])),
-            Written.Bytes(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle)),
+            MessageBytes.From(BackendMessages.WriteAuthenticationOk),
+            MessageBytes.From(output => BackendMessages.WriteParameterStatus(output, "client_encoding", "UTF8")),
+            MessageBytes.From(output => BackendMessages.WriteParameterStatus(output, "TimeZone", "UTC")),
+            MessageBytes.From(output => BackendMessages.WriteBackendKeyData(output, 77, [1, 2, 3, 4])),
+            MessageBytes.From(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle)),
         ];
 
     private List<byte[]> Reply(FrontendCode code, string sql)
@@ -175,33 +179,33 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     }
 
     private static byte[] Columns =>
-        Written.Bytes(output => BackendMessages.WriteRowDescription(output, [FieldDescription.Text("value")]));
+        MessageBytes.From(output => BackendMessages.WriteRowDescription(output, [FieldDescription.Text("value")]));
 
     private static byte[] Ready =>
-        Written.Bytes(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle));
+        MessageBytes.From(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle));
 
     private List<byte[]> Rows(string sql, string value)
     {
-        List<byte[]> rows = [Written.Bytes(output => BackendMessages.WriteDataRow(output, value))];
+        List<byte[]> rows = [MessageBytes.From(output => BackendMessages.WriteDataRow(output, value))];
         if (sql.Contains("spoil", StringComparison.Ordinal))
         {
             for (var left = Random.Next(3); left > 0; left--)
                 rows.Add(
-                    Written.Bytes(output =>
+                    MessageBytes.From(output =>
                         BackendMessages.WriteNoticeResponse(output, ErrorFields.Create("NOTICE", "00000", value))
                     )
                 );
             if (Random.Next(3) == 0)
-                rows.Add(Written.Bytes(output => BackendMessages.WriteParameterStatus(output, "TimeZone", "UTC")));
+                rows.Add(MessageBytes.From(output => BackendMessages.WriteParameterStatus(output, "TimeZone", "UTC")));
             if (Random.Next(4) == 0)
                 rows.Add(
-                    Written.Bytes(output =>
+                    MessageBytes.From(output =>
                         BackendMessages.WriteDataRow(output, value + new string('y', Random.Next(30_000)))
                     )
                 );
         }
 
-        rows.Add(Written.Bytes(output => BackendMessages.WriteCommandComplete(output, "SELECT 1")));
+        rows.Add(MessageBytes.From(output => BackendMessages.WriteCommandComplete(output, "SELECT 1")));
         return rows;
     }
 }

@@ -47,23 +47,26 @@ public sealed class AbandonedTests
                             Seed = seed,
                         }
                     );
-                    var (leaving, next) = (world.Login(), world.Login());
+                    var (departing, next) = (world.Login(), world.Login());
                     var zone = next.Parameters["TimeZone"];
                     world.AdvanceSeconds(seed % 7 == 0 ? 1 : 0);
-                    var bytes = Written.Bytes(output => Array.ForEach(requests, one => s_requests[one](output)));
-                    leaving.SendBytes(bytes.AsSpan(..^(missing == 3 ? 2 : 0)));
+                    var bytes = MessageBytes.From(output => Array.ForEach(requests, one => s_requests[one](output)));
+                    departing.SendBytes(bytes.AsSpan(..^(missing == 3 ? 2 : 0)));
                     if (stay >= 10)
                         world.Advance(TimeSpan.FromMilliseconds(stay - 10));
-                    leaving.Close();
+                    departing.Close();
                     world.AdvanceSeconds(1);
 
                     next.Send(output => Execute(output, "echo shared", name: "mine"));
                     next.Send(FrontendMessages.WriteSync);
                     world.Run();
-                    var answer = next.Take();
-                    Assert.Equal(("shared", TransactionStatus.Idle), (answer.Row, answer.Status));
-                    Assert.Equal((UsualPath, zone), (next.Ask("show search_path").Row, next.Ask("show TimeZone").Row));
-                    Assert.Equal(1, world.Database.Peak);
+                    var response = next.ReadResponse();
+                    Assert.Equal(("shared", TransactionStatus.Idle), (response.Row, response.Status));
+                    Assert.Equal(
+                        (UsualPath, zone),
+                        (next.Execute("show search_path").Row, next.Execute("show TimeZone").Row)
+                    );
+                    Assert.Equal(1, world.Database.PeakSessions);
                     world.AssertClean();
                 },
                 iter: 300,
@@ -79,7 +82,7 @@ public sealed class AbandonedTests
         Abandon(world, Query("set search_path to mine; sleep 100"));
         world.AdvanceSeconds(1);
 
-        Assert.Equal(UsualPath, world.Login().Ask("show search_path").Row);
+        Assert.Equal(UsualPath, world.Login().Execute("show search_path").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -99,7 +102,7 @@ public sealed class AbandonedTests
     [InlineData("sleep 10; rows 100 100000")]
     [InlineData("sleep 10; create table t")]
     [InlineData("begin; create table t; sleep 10")]
-    public async Task A_server_is_closed_after_a_long_answer_or_a_change_of_the_schema(string sql)
+    public async Task A_server_is_closed_after_a_long_response_or_a_change_of_the_schema(string sql)
     {
         await using var world = World.Start(One);
         Abandon(world, Query(sql));
@@ -138,7 +141,7 @@ public sealed class AbandonedTests
             }
         });
 
-        Assert.Equal("next", world.Login().Ask("echo next").Row);
+        Assert.Equal("next", world.Login().Execute("echo next").Row);
         Assert.Equal((3, 1), (world.Database.Cancels, world.Database.LoginCount));
         world.AssertClean();
     }
@@ -151,29 +154,29 @@ public sealed class AbandonedTests
     [InlineData("cancel_abandoned=1", "sleep 20000", 1)]
     [InlineData("pool_mode=session", "begin; sleep 20000", 0)]
     [InlineData("transaction_state=ignore", "begin; sleep 20000", 0)]
-    public async Task A_waiting_client_gets_the_place_of_an_abandoned_statement(string entry, string sql, int cancels)
+    public async Task A_waiting_client_gets_the_slot_of_an_abandoned_statement(string entry, string sql, int cancels)
     {
         await using var world = StartWithLastingStatements(entry);
         Abandon(world, Query(sql));
         var next = world.Login();
-        next.Query("echo next");
+        next.SendQuery("echo next");
         world.AdvanceSeconds(0.15);
 
-        Assert.Equal("next", next.Take().Row);
+        Assert.Equal("next", next.ReadResponse().Row);
         Assert.Equal((cancels, 2 - cancels), (world.Database.Cancels, world.Database.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_client_of_another_pool_gets_the_place_at_a_shared_limit()
+    public async Task A_client_of_another_pool_gets_the_slot_at_a_shared_limit()
     {
         await using var world = StartWithLastingStatements("max_db_connections=1");
         var other = world.Login("bob");
         Abandon(world, Query("begin; sleep 20000"));
-        other.Query("echo other");
+        other.SendQuery("echo other");
         world.AdvanceSeconds(1.5);
 
-        Assert.Equal(("other", 1), (other.Take().Row, world.Database.Cancels));
+        Assert.Equal(("other", 1), (other.ReadResponse().Row, world.Database.Cancels));
         world.AssertClean();
     }
 
@@ -186,9 +189,9 @@ public sealed class AbandonedTests
         world.AdvanceSeconds(5);
         Assert.Equal(0, world.Database.Cancels);
 
-        next.Query("echo next");
+        next.SendQuery("echo next");
         world.AdvanceSeconds(0.05);
-        Assert.Equal(("next", 1), (next.Take().Row, world.Database.Cancels));
+        Assert.Equal(("next", 1), (next.ReadResponse().Row, world.Database.Cancels));
         world.AssertClean();
     }
 
@@ -196,11 +199,14 @@ public sealed class AbandonedTests
     public async Task Abandoned_writes_use_at_most_max_abandoned_connections_beyond_the_pool()
     {
         await using var world = StartWithLastingStatements("max_abandoned_connections=3");
-        var jobs = new Jobs(world, 1) { Statements = ["sleep 8000"], Cancelling = 0 }.Work(workers: 2, seconds: 20);
+        var jobs = new Jobs(world, 1) { Statements = ["sleep 8000"], CancelShare = 0 }.StartWorkers(
+            workers: 2,
+            seconds: 20
+        );
         world.AdvanceSeconds(22);
 
-        Assert.Equal((1 + 3, 0), (world.Database.Peak, world.Database.Cancels));
-        Assert.InRange(world.Database.ExecutedOf("sleep").Count(), 2 * 4, 3 * 4);
+        Assert.Equal((1 + 3, 0), (world.Database.PeakSessions, world.Database.Cancels));
+        Assert.InRange(world.Database.GetExecuted("sleep").Count(), 2 * 4, 3 * 4);
         OrderTests.End(world, jobs);
     }
 
@@ -224,12 +230,12 @@ public sealed class AbandonedTests
         world.Database.IgnoresDisconnects = true;
         Abandon(world, Query("sleep 20000"));
         var next = world.Login();
-        next.Query("echo next");
+        next.SendQuery("echo next");
         world.AdvanceSeconds(2.9);
-        Assert.Equal(0, next.Answers);
+        Assert.Equal(0, next.ResponseCount);
         world.AdvanceSeconds(0.4);
 
-        Assert.Equal("next", next.Take().Row);
+        Assert.Equal("next", next.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -250,15 +256,15 @@ public sealed class AbandonedTests
     {
         await using var world = OrderTests.Start(settings: "retry_serialization = 3");
         var client = world.Login();
-        var jobs = new Jobs(world, 1).Arrive(200, 5);
+        var jobs = new Jobs(world, 1).StartArrivals(200, 5);
         world.AdvanceSeconds(3);
-        client.Query("update during 1");
+        client.SendQuery("update during 1");
         world.AdvanceSeconds(5);
-        Assert.Equal("40001", client.Take().SqlState);
+        Assert.Equal("40001", client.ReadResponse().SqlState);
 
-        client.Query("update after 1");
+        client.SendQuery("update after 1");
         world.AdvanceSeconds(1);
-        Assert.Equal("UPDATE 1", client.Take().Tag);
+        Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
         OrderTests.End(world, jobs);
     }
 

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Simulation.Overload;
 
 /// <summary>
 /// The jobs of one application. Each runs one transaction on a connection of the application's own pool, and gives up
-/// when its patience ends. An answer is useful if it arrives before that.
+/// when its timeout ends. A response is useful if it arrives before that.
 /// </summary>
 internal sealed class Jobs(World world, int seed)
 {
@@ -24,32 +24,32 @@ internal sealed class Jobs(World world, int seed)
     internal string[] Statements { get; init; } = ["sleep 50"];
 
     /// <summary>Seconds after which an attempt is given up. Each job has one of these.</summary>
-    internal double[] Patience { get; init; } = [1];
+    internal double[] Timeouts { get; init; } = [1];
 
     /// <summary>The share of jobs that give up by a cancel request. The others close their connection.</summary>
-    internal double Cancelling { get; init; } = 0.5;
+    internal double CancelShare { get; init; } = 0.5;
 
     internal int Attempts { get; init; } = 1;
 
     /// <summary>The longest time of a useful attempt, in seconds.</summary>
-    internal double Slowest { get; private set; }
+    internal double MaxLatency { get; private set; }
 
     internal int Started { get; private set; }
 
     /// <summary>Seconds on the world's clock.</summary>
-    internal double Now => world.Network.Outside.Clock.GetElapsedTime(0).TotalSeconds;
+    internal double Now => world.Network.TestReactor.Clock.GetElapsedTime(0).TotalSeconds;
 
     /// <summary>The number of useful answers from this time on.</summary>
-    internal int UsefulSince(double time = 0) => _useful.Count(at => at >= time);
+    internal int UsefulSince(double time = 0) => _useful.Count(finishedAt => finishedAt >= time);
 
     /// <summary>The number of attempts that were given up or refused from this time on.</summary>
-    internal int FailedSince(double time = 0) => _failed.Count(at => at >= time);
+    internal int FailedSince(double time = 0) => _failed.Count(finishedAt => finishedAt >= time);
 
     /// <summary>Lets jobs arrive at random from now on, whether earlier ones have ended or not.</summary>
-    internal Jobs Arrive(double perSecond, double seconds) => Start(() => ArriveAsync(perSecond, Now + seconds));
+    internal Jobs StartArrivals(double perSecond, double seconds) => Start(() => ArriveAsync(perSecond, Now + seconds));
 
     /// <summary>Starts workers that each begin a job as soon as their last one has ended.</summary>
-    internal Jobs Work(int workers, double seconds)
+    internal Jobs StartWorkers(int workers, double seconds)
     {
         var end = Now + seconds;
         for (var i = 0; i < workers; i++)
@@ -63,7 +63,7 @@ internal sealed class Jobs(World world, int seed)
 
     private Jobs Start(Func<Task> work)
     {
-        MemoryTransport.Within(world.Network.Outside, () => _tasks.Add(work()));
+        MemoryTransport.RunInContext(world.Network.TestReactor, () => _tasks.Add(work()));
         return this;
     }
 
@@ -72,7 +72,7 @@ internal sealed class Jobs(World world, int seed)
         while (Now < end)
         {
             _tasks.Add(RunAsync());
-            await PassAsync(Math.Min(end - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
+            await DelayAsync(Math.Min(end - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
         }
     }
 
@@ -85,66 +85,66 @@ internal sealed class Jobs(World world, int seed)
     private async Task RunAsync()
     {
         Started++;
-        var (patience, cancels) = (Patience[_random.Next(Patience.Length)], _random.NextDouble() < Cancelling);
-        for (var attempt = 0; attempt < Attempts && !await TryAsync(patience, cancels); attempt++)
-            await PassAsync(0.05);
+        var (timeout, cancels) = (Timeouts[_random.Next(Timeouts.Length)], _random.NextDouble() < CancelShare);
+        for (var attempt = 0; attempt < Attempts && !await TryAsync(timeout, cancels); attempt++)
+            await DelayAsync(0.05);
     }
 
-    private async Task<bool> TryAsync(double patience, bool cancels)
+    private async Task<bool> TryAsync(double timeout, bool cancels)
     {
-        var began = Now;
-        var client = _idle.TryPop(out var idle) ? idle : await LogInAsync(patience);
+        var startedAt = Now;
+        var client = _idle.TryPop(out var idle) ? idle : await LogInAsync(timeout);
         var isUseful = client.IsReady;
-        Answer? answer = null;
+        SimResponse? response = null;
         for (var i = 0; i < Statements.Length && isUseful; i++)
         {
-            client.Query(Statements[i]);
-            client.Patience = TimeSpan.FromSeconds(Math.Max(0, began + patience - Now));
-            answer = await client.AnswerAsync();
-            isUseful = answer is { Error: null };
+            client.SendQuery(Statements[i]);
+            client.ResponseTimeout = TimeSpan.FromSeconds(Math.Max(0, startedAt + timeout - Now));
+            response = await client.ReadResponseAsync();
+            isUseful = response is { Error: null };
         }
 
         (isUseful ? _useful : _failed).Add(Now);
         if (isUseful)
-            Slowest = Math.Max(Slowest, Now - began);
-        if (answer is null && cancels && client.IsReady && !client.IsClosed)
-            answer = await CancelAsync(client);
-        if (answer is { Status: not TransactionStatus.Idle })
+            MaxLatency = Math.Max(MaxLatency, Now - startedAt);
+        if (response is null && cancels && client.IsReady && !client.IsClosed)
+            response = await CancelAsync(client);
+        if (response is { Status: not TransactionStatus.Idle })
         {
-            client.Query("rollback");
-            answer = await client.AnswerAsync();
+            client.SendQuery("rollback");
+            response = await client.ReadResponseAsync();
         }
 
-        if (answer is null)
+        if (response is null)
             client.Close();
         else
             _idle.Push(client);
         return isUseful;
     }
 
-    private async Task<SimClient> LogInAsync(double patience)
+    private async Task<SimClient> LogInAsync(double timeout)
     {
         var client = (await world.ConnectAsync())!;
         client.LogIn(User, Database, World.Password, ("application_name", Application));
-        client.Patience = TimeSpan.FromSeconds(patience);
-        await client.LoggedInAsync();
+        client.ResponseTimeout = TimeSpan.FromSeconds(timeout);
+        await client.WaitForLoginAsync();
         return client;
     }
 
-    private async Task<Answer?> CancelAsync(SimClient client)
+    private async Task<SimResponse?> CancelAsync(SimClient client)
     {
         var request = (await world.ConnectAsync())!;
         request.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, client.CancelKey.Span));
-        await request.AnswerAsync();
+        await request.ReadResponseAsync();
         request.Close();
-        client.Patience = TimeSpan.FromSeconds(2);
-        return await client.AnswerAsync();
+        client.ResponseTimeout = TimeSpan.FromSeconds(2);
+        return await client.ReadResponseAsync();
     }
 
-    private Task PassAsync(double seconds)
+    private Task DelayAsync(double seconds)
     {
-        TaskCompletionSource over = new();
-        world.Network.Outside.Schedule(TimeSpan.FromSeconds(seconds), over.SetResult);
-        return over.Task;
+        TaskCompletionSource done = new();
+        world.Network.TestReactor.Schedule(TimeSpan.FromSeconds(seconds), done.SetResult);
+        return done.Task;
     }
 }

@@ -14,35 +14,39 @@ public sealed class OrderTests
     [InlineData(2, 1, 1)]
     [InlineData(2, 4, 0.5)]
     [InlineData(10, 1, 0.5)]
-    public async Task Answers_stay_useful_when_clients_give_up_and_retry(double load, int reactors, double cancelling)
+    public async Task Responses_stay_useful_when_clients_give_up_and_retry(
+        double load,
+        int reactors,
+        double cancelShare
+    )
     {
         await using var world = Start(reactors);
-        var jobs = new Jobs(world, 1) { Cancelling = cancelling, Attempts = 3 }.Arrive(load * Capacity, 10);
-        var began = jobs.Now;
+        var jobs = new Jobs(world, 1) { CancelShare = cancelShare, Attempts = 3 }.StartArrivals(load * Capacity, 10);
+        var startedAt = jobs.Now;
         world.AdvanceSeconds(10);
-        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 8 * Capacity, 8 * Capacity + Size);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 8 * Capacity, 8 * Capacity + Size);
 
         // Only the retries of the overload's own jobs still fail.
-        jobs.Arrive(Capacity / 2, 10);
+        jobs.StartArrivals(Capacity / 2, 10);
         world.AdvanceSeconds(14);
-        Assert.Equal(0, jobs.FailedSince(began + 14));
+        Assert.Equal(0, jobs.FailedSince(startedAt + 14));
         Assert.Equal(Size, world.Database.LoginCount);
         End(world, jobs);
     }
 
     [Fact]
-    public async Task Transactions_with_mixed_patience_stay_useful_at_ten_times_the_capacity()
+    public async Task Transactions_with_mixed_timeouts_stay_useful_at_ten_times_the_capacity()
     {
         await using var world = Start(reactors: 4);
         Jobs jobs = new(world, 1)
         {
             Statements = ["begin", "sleep 25", "sleep 25", "commit"],
-            Patience = [0.3, 1, 2],
+            Timeouts = [0.3, 1, 2],
             Attempts = 3,
         };
-        var began = jobs.Arrive(10 * Capacity, 6).Now;
+        var startedAt = jobs.StartArrivals(10 * Capacity, 6).Now;
         world.AdvanceSeconds(6);
-        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 4 * Capacity, 4 * Capacity + Size);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 4 * Capacity, 4 * Capacity + Size);
 
         world.AdvanceSeconds(8);
         Assert.Equal(Size, world.Database.LoginCount);
@@ -56,58 +60,58 @@ public sealed class OrderTests
     public async Task A_short_queue_timeout_ends_all_failures_within_a_second(double load)
     {
         await using var world = Start(settings: "queue_timeout = 200ms");
-        var jobs = new Jobs(world, 1) { Attempts = 3 }.Arrive(load * Capacity, 4);
-        var began = jobs.Now;
+        var jobs = new Jobs(world, 1) { Attempts = 3 }.StartArrivals(load * Capacity, 4);
+        var startedAt = jobs.Now;
         world.AdvanceSeconds(4);
-        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 2 * Capacity, 2 * Capacity + Size);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 2 * Capacity, 2 * Capacity + Size);
 
-        jobs.Arrive(Capacity / 2, 3);
+        jobs.StartArrivals(Capacity / 2, 3);
         world.AdvanceSeconds(5);
-        Assert.Equal(0, jobs.FailedSince(began + 5));
+        Assert.Equal(0, jobs.FailedSince(startedAt + 5));
         End(world, jobs);
     }
 
     [Fact]
-    public Task Any_mix_of_patience_keeps_answers_useful_and_starves_no_client() =>
+    public Task Any_mix_of_timeouts_keeps_responses_useful_and_starves_no_client() =>
         Gen.Select(Gen.Int[0, 9999], Gen.Int[1, 4], Gen.Int[2, 5], Gen.Double[0.3, 2].Array[1, 3], Gen.Bool)
             .Seeded()
             .SampleAsync(
-                async (seed, reactors, load, patience, isTransaction) =>
+                async (seed, reactors, load, timeout, isTransaction) =>
                 {
                     await using var world = Start(reactors, seed);
                     string[] statements = isTransaction ? ["begin", "sleep 25", "sleep 25", "commit"] : ["sleep 50"];
-                    Jobs hasty = new(world, seed) { Patience = patience, Statements = statements };
-                    Jobs patient = new(world, seed + 1) { Patience = [100] };
-                    var began = hasty.Arrive(load * Capacity, 10).Now;
-                    patient.Arrive(Capacity / 10, 10);
+                    Jobs impatient = new(world, seed) { Timeouts = timeout, Statements = statements };
+                    Jobs patient = new(world, seed + 1) { Timeouts = [100] };
+                    var startedAt = impatient.StartArrivals(load * Capacity, 10).Now;
+                    patient.StartArrivals(Capacity / 10, 10);
                     world.AdvanceSeconds(10);
-                    var useful = hasty.UsefulSince(began + 3) + patient.UsefulSince(began + 3);
+                    var useful = impatient.UsefulSince(startedAt + 3) + patient.UsefulSince(startedAt + 3);
                     Assert.InRange(useful, 0.9 * 7 * Capacity, 7 * Capacity + Size);
 
                     world.AdvanceSeconds(5);
                     Assert.Equal(patient.Started, patient.UsefulSince());
-                    Assert.InRange(patient.Slowest, 0, (1.25 * patience.Max()) + 1);
+                    Assert.InRange(patient.MaxLatency, 0, (1.25 * timeout.Max()) + 1);
                     Assert.Equal(Size, world.Database.LoginCount);
-                    End(world, hasty, patient);
+                    End(world, impatient, patient);
                 },
                 iter: 8,
                 threads: 1
             );
 
     [Fact]
-    public async Task Busy_clients_that_fit_their_patience_stop_failing_after_a_stall()
+    public async Task Busy_clients_with_a_sufficient_timeout_stop_failing_after_a_stall()
     {
         await using var world = Start();
-        var jobs = new Jobs(world, 1).Work(workers: Capacity / 2, seconds: 20);
-        var began = jobs.Now;
+        var jobs = new Jobs(world, 1).StartWorkers(workers: Capacity / 2, seconds: 20);
+        var startedAt = jobs.Now;
         world.AdvanceSeconds(2);
         world.Database.Stall(true);
         world.AdvanceSeconds(3);
         world.Database.Stall(false);
         world.AdvanceSeconds(17);
 
-        Assert.NotEqual(0, jobs.FailedSince(began));
-        Assert.Equal(0, jobs.FailedSince(began + 8));
+        Assert.NotEqual(0, jobs.FailedSince(startedAt));
+        Assert.Equal(0, jobs.FailedSince(startedAt + 8));
         End(world, jobs);
     }
 

@@ -9,23 +9,23 @@ public sealed class PriorityTests
     [InlineData(1, 100, "queue_timeout = 0.5")]
     public async Task An_application_that_floods_a_pool_leaves_the_others_their_turns(
         int reactors,
-        double patience,
+        double timeout,
         string settings
     )
     {
         await using var world = OrderTests.Start(reactors, settings: settings);
-        var flood = new Jobs(world, 1) { Application = "flood", Patience = [patience] }.Arrive(800, 8);
-        var calm = new Jobs(world, 2) { Application = "calm", Patience = [patience] }.Arrive(20, 8);
-        var began = calm.Now;
+        var flood = new Jobs(world, 1) { Application = "flood", Timeouts = [timeout] }.StartArrivals(800, 8);
+        var light = new Jobs(world, 2) { Application = "calm", Timeouts = [timeout] }.StartArrivals(20, 8);
+        var startedAt = light.Now;
         world.AdvanceSeconds(10);
 
-        Assert.Equal(0, calm.FailedSince(began + 2.5));
-        Assert.InRange(flood.UsefulSince(began + 2), 0.9 * 6 * 60, 8 * 80);
-        OrderTests.End(world, flood, calm);
+        Assert.Equal(0, light.FailedSince(startedAt + 2.5));
+        Assert.InRange(flood.UsefulSince(startedAt + 2), 0.9 * 6 * 60, 8 * 80);
+        OrderTests.End(world, flood, light);
     }
 
     [Fact]
-    public async Task A_user_in_the_background_is_refused_first_in_a_shared_pool()
+    public async Task A_user_in_the_background_is_rejected_first_in_a_shared_pool()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -35,13 +35,13 @@ public sealed class PriorityTests
                 Settings = "default_pool_size = 4\nmax_client_conn = 1000\nqueue_timeout = 0.5",
             }
         );
-        var reports = new Jobs(world, 1) { User = "bob" }.Arrive(200, 10);
-        var shop = new Jobs(world, 2).Arrive(55, 10);
-        var began = shop.Now;
+        var reports = new Jobs(world, 1) { User = "bob" }.StartArrivals(200, 10);
+        var shop = new Jobs(world, 2).StartArrivals(55, 10);
+        var startedAt = shop.Now;
         world.AdvanceSeconds(12);
 
-        Assert.InRange(shop.FailedSince(began + 2), 0, shop.Started / 100);
-        Assert.InRange(reports.UsefulSince(began + 2), 8 * 15, 8 * 40);
+        Assert.InRange(shop.FailedSince(startedAt + 2), 0, shop.Started / 100);
+        Assert.InRange(reports.UsefulSince(startedAt + 2), 8 * 15, 8 * 40);
         OrderTests.End(world, reports, shop);
     }
 
@@ -57,11 +57,11 @@ public sealed class PriorityTests
                 Settings = $"default_pool_size = 10\n{limit}",
             }
         );
-        var reports = new Jobs(world, 1) { User = "bob", Patience = [100] }.Work(10, 25);
+        var reports = new Jobs(world, 1) { User = "bob", Timeouts = [100] }.StartWorkers(10, 25);
         world.AdvanceSeconds(2);
         Assert.Equal(6, world.Pool(user: "bob").Servers.Count);
 
-        var shop = new Jobs(world, 2) { Patience = [100] }.Work(10, 10);
+        var shop = new Jobs(world, 2) { Timeouts = [100] }.StartWorkers(10, 10);
         world.AdvanceSeconds(2);
         var logins = world.Database.LoginCount;
         world.AdvanceSeconds(7);

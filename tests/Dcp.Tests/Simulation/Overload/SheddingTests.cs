@@ -16,14 +16,14 @@ public sealed class SheddingTests
     )
     {
         await using var world = OrderTests.Start();
-        var workers = new Jobs(world, 1).Work(workers: 56, seconds: 18);
+        var workers = new Jobs(world, 1).StartWorkers(workers: 56, seconds: 18);
         world.AdvanceSeconds(2);
-        var others = new Jobs(world, 2) { Patience = [timeout] }.Work(impatient, seconds);
+        var others = new Jobs(world, 2) { Timeouts = [timeout] }.StartWorkers(impatient, seconds);
         world.AdvanceSeconds(18);
 
         Assert.InRange(others.FailedSince(), 3, int.MaxValue);
         Assert.Equal(0, workers.FailedSince());
-        Assert.InRange(workers.Slowest, 0.7, 0.8);
+        Assert.InRange(workers.MaxLatency, 0.7, 0.8);
         OrderTests.End(world, workers, others);
     }
 
@@ -31,13 +31,13 @@ public sealed class SheddingTests
     public async Task A_deploy_that_ends_every_client_with_a_server_starts_no_shedding()
     {
         await using var world = OrderTests.Start();
-        var workers = new Jobs(world, 1).Work(workers: 40, seconds: 6);
+        var workers = new Jobs(world, 1).StartWorkers(workers: 40, seconds: 6);
         world.AdvanceSeconds(2);
-        var ended = new Jobs(world, 2) { Patience = [0.52], Cancelling = 0 }.Work(workers: 16, seconds: 0.1);
+        var ended = new Jobs(world, 2) { Timeouts = [0.52], CancelShare = 0 }.StartWorkers(workers: 16, seconds: 0.1);
         world.AdvanceSeconds(6);
 
         Assert.InRange(ended.FailedSince(), 12, 16);
-        Assert.InRange(workers.Slowest, 0.5, 0.75);
+        Assert.InRange(workers.MaxLatency, 0.5, 0.75);
         OrderTests.End(world, workers, ended);
     }
 
@@ -48,14 +48,17 @@ public sealed class SheddingTests
     [InlineData(30, 0.5, 10)]
     public async Task Requests_that_are_stuck_behind_a_lock_start_no_shedding(
         int perSecond,
-        double cancelling,
+        double cancelShare,
         int maxPercentFailed
     )
     {
         await using var world = OrderTests.Start();
-        var fast = new Jobs(world, 1) { Statements = ["sleep 2"] }.Arrive(20, 13);
+        var fast = new Jobs(world, 1) { Statements = ["sleep 2"] }.StartArrivals(20, 13);
         world.AdvanceSeconds(1);
-        var stuck = new Jobs(world, 2) { Statements = ["sleep 60000"], Cancelling = cancelling }.Arrive(perSecond, 12);
+        var stuck = new Jobs(world, 2) { Statements = ["sleep 60000"], CancelShare = cancelShare }.StartArrivals(
+            perSecond,
+            12
+        );
         world.AdvanceSeconds(15);
 
         Assert.Equal(0, stuck.UsefulSince());
@@ -67,12 +70,12 @@ public sealed class SheddingTests
     public async Task Fast_requests_keep_succeeding_when_a_few_slow_ones_overload_the_pool()
     {
         await using var world = OrderTests.Start();
-        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.Arrive(100, 10);
-        var slow = new Jobs(world, 2) { Statements = ["sleep 300"] }.Arrive(25, 10);
-        var began = slow.Now;
+        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartArrivals(100, 10);
+        var slow = new Jobs(world, 2) { Statements = ["sleep 300"] }.StartArrivals(25, 10);
+        var startedAt = slow.Now;
         world.AdvanceSeconds(13);
 
-        Assert.InRange(fast.FailedSince(began + 5), 0, 5 * 100 * 0.05);
+        Assert.InRange(fast.FailedSince(startedAt + 5), 0, 5 * 100 * 0.05);
         OrderTests.End(world, fast, slow);
     }
 
@@ -80,14 +83,14 @@ public sealed class SheddingTests
     public async Task Shedding_resumes_when_the_fast_requests_have_stopped()
     {
         await using var world = OrderTests.Start();
-        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.Arrive(100, 6);
-        var slow = new Jobs(world, 2) { Statements = ["sleep 200"] }.Arrive(40, 15);
-        var began = slow.Now;
+        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartArrivals(100, 6);
+        var slow = new Jobs(world, 2) { Statements = ["sleep 200"] }.StartArrivals(40, 15);
+        var startedAt = slow.Now;
         world.AdvanceSeconds(5);
         Assert.False(IsShedding(world));
 
         world.AdvanceSeconds(10);
-        Assert.InRange(slow.UsefulSince(began + 10), 0.9 * 5 * 20, (5 * 20) + 4);
+        Assert.InRange(slow.UsefulSince(startedAt + 10), 0.9 * 5 * 20, (5 * 20) + 4);
         world.AdvanceSeconds(3);
         OrderTests.End(world, fast, slow);
     }
@@ -96,12 +99,12 @@ public sealed class SheddingTests
     public async Task Trivial_requests_that_still_succeed_do_not_hide_an_overload()
     {
         await using var world = OrderTests.Start();
-        var trivial = new Jobs(world, 1) { Statements = ["echo 1"] }.Arrive(160, 8);
-        var jobs = new Jobs(world, 2).Arrive(160, 8);
-        var began = jobs.Now;
+        var trivial = new Jobs(world, 1) { Statements = ["echo 1"] }.StartArrivals(160, 8);
+        var jobs = new Jobs(world, 2).StartArrivals(160, 8);
+        var startedAt = jobs.Now;
         world.AdvanceSeconds(8);
 
-        Assert.InRange(jobs.UsefulSince(began + 2), 0.9 * 6 * 80, (6 * 80) + 4);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 6 * 80, (6 * 80) + 4);
         world.AdvanceSeconds(4);
         OrderTests.End(world, trivial, jobs);
     }
@@ -110,13 +113,13 @@ public sealed class SheddingTests
     public async Task A_database_that_suddenly_becomes_slow_starts_shedding()
     {
         await using var world = OrderTests.Start();
-        var before = new Jobs(world, 1) { Statements = ["sleep 5"] }.Work(workers: 8, seconds: 1);
+        var before = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartWorkers(workers: 8, seconds: 1);
         world.AdvanceSeconds(1);
-        var jobs = new Jobs(world, 2) { Statements = ["sleep 200"] }.Arrive(60, 12);
-        var began = jobs.Now;
+        var jobs = new Jobs(world, 2) { Statements = ["sleep 200"] }.StartArrivals(60, 12);
+        var startedAt = jobs.Now;
         world.AdvanceSeconds(12);
 
-        Assert.InRange(jobs.UsefulSince(began + 4), 0.9 * 8 * 20, (8 * 20) + 4);
+        Assert.InRange(jobs.UsefulSince(startedAt + 4), 0.9 * 8 * 20, (8 * 20) + 4);
         world.AdvanceSeconds(4);
         OrderTests.End(world, before, jobs);
     }
@@ -127,8 +130,8 @@ public sealed class SheddingTests
     public async Task Clients_with_a_longer_timeout_are_served_as_in_the_order_of_arrival(double timeout)
     {
         await using var world = OrderTests.Start();
-        var patient = new Jobs(world, 1) { Patience = [timeout] }.Arrive(50, 10);
-        var hasty = new Jobs(world, 2).Arrive(120, 10);
+        var patient = new Jobs(world, 1) { Timeouts = [timeout] }.StartArrivals(50, 10);
+        var hasty = new Jobs(world, 2).StartArrivals(120, 10);
         world.AdvanceSeconds(14);
 
         Assert.Equal(0, patient.FailedSince());
@@ -139,9 +142,9 @@ public sealed class SheddingTests
     public async Task Clients_with_a_longer_timeout_recover_from_a_stall_during_an_overload()
     {
         await using var world = OrderTests.Start();
-        var patient = new Jobs(world, 1) { Patience = [1.6] }.Arrive(60, 16);
-        var hasty = new Jobs(world, 2).Arrive(120, 16);
-        var began = hasty.Now;
+        var patient = new Jobs(world, 1) { Timeouts = [1.6] }.StartArrivals(60, 16);
+        var hasty = new Jobs(world, 2).StartArrivals(120, 16);
+        var startedAt = hasty.Now;
         world.AdvanceSeconds(3);
         world.Database.Stall(true);
         world.AdvanceSeconds(1);
@@ -149,7 +152,7 @@ public sealed class SheddingTests
         world.AdvanceSeconds(16);
 
         Assert.NotEqual(0, patient.FailedSince());
-        Assert.Equal(0, patient.FailedSince(began + 12));
+        Assert.Equal(0, patient.FailedSince(startedAt + 12));
         OrderTests.End(world, patient, hasty);
     }
 
@@ -157,11 +160,11 @@ public sealed class SheddingTests
     public async Task Without_load_shedding_the_oldest_client_is_always_first()
     {
         await using var world = OrderTests.Start(settings: "load_shedding = 0");
-        var jobs = new Jobs(world, 1).Arrive(240, 5);
-        var began = jobs.Now;
+        var jobs = new Jobs(world, 1).StartArrivals(240, 5);
+        var startedAt = jobs.Now;
         world.AdvanceSeconds(9);
 
-        Assert.InRange(jobs.UsefulSince(began + 2), 0, 20);
+        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0, 20);
         OrderTests.End(world, jobs);
     }
 
@@ -169,12 +172,12 @@ public sealed class SheddingTests
     public async Task Shedding_ends_although_an_impatient_probe_keeps_giving_up()
     {
         await using var world = OrderTests.Start();
-        var burst = new Jobs(world, 1).Arrive(240, 3);
-        var probe = new Jobs(world, 2) { Patience = [0.25] }.Work(workers: 1, seconds: 9);
+        var burst = new Jobs(world, 1).StartArrivals(240, 3);
+        var probe = new Jobs(world, 2) { Timeouts = [0.25] }.StartWorkers(workers: 1, seconds: 9);
         world.AdvanceSeconds(3);
         Assert.True(IsShedding(world));
 
-        var workers = new Jobs(world, 3).Work(workers: 40, seconds: 6);
+        var workers = new Jobs(world, 3).StartWorkers(workers: 40, seconds: 6);
         world.AdvanceSeconds(5);
         Assert.False(IsShedding(world));
         Assert.NotEqual(0, probe.FailedSince(probe.Now - 1));
@@ -186,9 +189,9 @@ public sealed class SheddingTests
     public async Task A_login_with_new_startup_parameters_does_not_wait_behind_requests()
     {
         await using var world = OrderTests.Start();
-        var workers = new Jobs(world, 1).Work(workers: 56, seconds: 3);
+        var workers = new Jobs(world, 1).StartWorkers(workers: 56, seconds: 3);
         world.AdvanceSeconds(2);
-        var client = world.Join(parameters: ("TimeZone", "Asia/Tokyo"));
+        var client = world.BeginLogin(parameters: ("TimeZone", "Asia/Tokyo"));
         Assert.False(client.IsReady);
 
         world.AdvanceSeconds(0.06);
@@ -197,5 +200,6 @@ public sealed class SheddingTests
         OrderTests.End(world, workers);
     }
 
-    private static bool IsShedding(World world) => world.Pools.All.Single().UnderLock(state => state.Overload.IsAcute);
+    private static bool IsShedding(World world) =>
+        world.Pools.All.Single().WithLock(state => state.Overload.IsShedding);
 }

@@ -13,11 +13,11 @@ public sealed class WaitLimitTests
     {
         await using var world = World.Start($"default_pool_size = 1\nquery_wait_timeout = {limit}");
         var (holder, client) = (world.Login(), world.Login());
-        holder.Query("sleep 10");
-        client.Query("echo short wait");
+        holder.SendQuery("sleep 10");
+        client.SendQuery("echo short wait");
         world.AdvanceSeconds(0.02);
-        holder.Query("begin");
-        client.Query("echo never");
+        holder.SendQuery("begin");
+        client.SendQuery("echo never");
         world.AdvanceSeconds(limit - 0.001);
         Assert.Null(client.Fatal);
         world.AdvanceSeconds(0.002);
@@ -34,20 +34,23 @@ public sealed class WaitLimitTests
     {
         await using var world = World.Start($"default_pool_size = 1\nqueue_timeout = {limit}");
         var (holder, client) = (world.Login(), world.Login());
-        holder.Ask("begin");
+        holder.Execute("begin");
         if (isExtended)
-            client.Extended("echo never");
+            client.SendExtended("echo never");
         else
-            client.Query("echo never");
+            client.SendQuery("echo never");
         world.AdvanceSeconds(limit - 0.001);
-        Assert.Equal(0, client.Answers);
+        Assert.Equal(0, client.ResponseCount);
         world.AdvanceSeconds(0.002);
 
-        var answer = client.Take();
-        Assert.Equal(("57014", false, TransactionStatus.Idle), (answer.SqlState, answer.Error!.IsFatal, answer.Status));
-        holder.Ask("commit");
-        Assert.Equal("again", client.AskExtended("echo again").Row);
-        Assert.Empty(world.Database.ExecutedOf("echo never"));
+        var response = client.ReadResponse();
+        Assert.Equal(
+            ("57014", false, TransactionStatus.Idle),
+            (response.SqlState, response.Error!.IsFatal, response.Status)
+        );
+        holder.Execute("commit");
+        Assert.Equal("again", client.ExecuteExtended("echo again").Row);
+        Assert.Empty(world.Database.GetExecuted("echo never"));
         world.AssertClean();
     }
 
@@ -56,14 +59,14 @@ public sealed class WaitLimitTests
     {
         await using var world = World.Start("default_pool_size = 1\nqueue_timeout = 0.5");
         var (holder, client) = (world.Login(), world.Login());
-        holder.Ask("begin");
-        client.Query("begin");
-        client.Extended("echo inside");
+        holder.Execute("begin");
+        client.SendQuery("begin");
+        client.SendExtended("echo inside");
         world.AdvanceSeconds(2);
-        holder.Ask("commit");
+        holder.Execute("commit");
 
-        Assert.Equal("BEGIN", client.Take().Tag);
-        Assert.Equal(TransactionStatus.InTransaction, client.Take().Status);
+        Assert.Equal("BEGIN", client.ReadResponse().Tag);
+        Assert.Equal(TransactionStatus.InTransaction, client.ReadResponse().Status);
         world.AssertClean();
     }
 
@@ -71,11 +74,11 @@ public sealed class WaitLimitTests
     public async Task With_queue_timeout_an_overload_costs_no_connection()
     {
         await using var world = OrderTests.Start(settings: "queue_timeout = 0.25");
-        var jobs = new Jobs(world, 1) { Patience = [100] }.Arrive(400, 10);
+        var jobs = new Jobs(world, 1) { Timeouts = [100] }.StartArrivals(400, 10);
         world.AdvanceSeconds(11);
 
         Assert.InRange(jobs.UsefulSince(), 0.95 * 800, 830);
-        Assert.InRange(jobs.Slowest, 0, 0.301);
+        Assert.InRange(jobs.MaxLatency, 0, 0.301);
         Assert.DoesNotContain(world.Log.Lines, line => line.Contains("closing because", StringComparison.Ordinal));
         OrderTests.End(world, jobs);
     }

@@ -10,8 +10,8 @@ internal sealed record RandomPlan
 {
     internal required int Seed { get; init; }
 
-    /// <summary>Nothing goes wrong at all: then every client must get every answer.</summary>
-    internal required bool IsCalm { get; init; }
+    /// <summary>Nothing goes wrong at all: then every client must get every response.</summary>
+    internal required bool IsFaultFree { get; init; }
 
     /// <summary>Of a hundred network connections, those with a random <see cref="FaultPlan"/>.</summary>
     internal required int FaultPercent { get; init; }
@@ -27,12 +27,12 @@ internal sealed record RandomPlan
 
     internal required int PipeCapacity { get; init; }
 
-    internal static RandomPlan Of(int seed)
+    internal static RandomPlan FromSeed(int seed)
     {
         System.Random random = new(seed);
-        var calm = random.Next(4) == 0;
+        var isFaultFree = random.Next(4) == 0;
         var mode = Pick(random, "transaction", "transaction", "transaction", "session", "statement");
-        var size = calm && mode == "session" ? 0 : random.Next(1, 5);
+        var size = isFaultFree && mode == "session" ? 0 : random.Next(1, 5);
         List<string> lines =
         [
             $"pool_mode = {mode}",
@@ -45,9 +45,9 @@ internal sealed record RandomPlan
             $"server_idle_timeout = {Pick(random, "600", "0", "1")}",
             $"server_login_retry = {Pick(random, "15", "1")}",
         ];
-        if (calm && mode == "session")
+        if (isFaultFree && mode == "session")
             lines[5] = "max_db_connections = 0";
-        if (!calm)
+        if (!isFaultFree)
         {
             lines.AddRange([
                 $"reserve_pool_size = {random.Next(3)}",
@@ -64,23 +64,23 @@ internal sealed record RandomPlan
         }
 
         // Uses its own random numbers, so that the rest of a seed's plan does not change.
-        System.Random further = new(unchecked(seed * 7919));
-        if (mode != "session" && further.Next(2) == 0)
+        System.Random secondRandom = new(unchecked(seed * 7919));
+        if (mode != "session" && secondRandom.Next(2) == 0)
         {
             lines[1] =
-                $"default_pool_size = auto\nauto_pool_size_min = {further.Next(1, 3)}\nauto_pool_size_max = {further.Next(2, 8)}";
+                $"default_pool_size = auto\nauto_pool_size_min = {secondRandom.Next(1, 3)}\nauto_pool_size_max = {secondRandom.Next(2, 8)}";
         }
 
-        if (!calm && further.Next(2) == 0)
-            lines.Add($"retry_serialization = {further.Next(1, 4)}");
-        if (further.Next(3) == 0)
-            lines.Add($"transaction_state = {Pick(further, "follow", "pin")}");
+        if (!isFaultFree && secondRandom.Next(2) == 0)
+            lines.Add($"retry_serialization = {secondRandom.Next(1, 4)}");
+        if (secondRandom.Next(3) == 0)
+            lines.Add($"transaction_state = {Pick(secondRandom, "follow", "pin")}");
         return new RandomPlan
         {
-            Database = $"app = host=10.0.0.1{Pick(further, "", " flavor=cockroachdb check=off")}",
+            Database = $"app = host=10.0.0.1{Pick(secondRandom, "", " flavor=cockroachdb check=off")}",
             Seed = seed,
-            IsCalm = calm,
-            FaultPercent = calm ? 0 : Pick(random, 0, 5, 20, 50),
+            IsFaultFree = isFaultFree,
+            FaultPercent = isFaultFree ? 0 : Pick(random, 0, 5, 20, 50),
             PoolMode = mode,
             Settings = string.Join('\n', lines),
             Clients = random.Next(2, 9),
@@ -89,7 +89,7 @@ internal sealed record RandomPlan
     }
 
     /// <summary>Faults of a connection; the same for the same seed and number.</summary>
-    internal FaultPlan FaultsOf(int number)
+    internal FaultPlan GetFaults(int number)
     {
         System.Random random = new(unchecked((Seed * 1_000_003) + number));
         return random.Next(100) < FaultPercent ? FaultPlan.Random(random.Next()) : FaultPlan.None;
@@ -98,7 +98,7 @@ internal sealed record RandomPlan
     public override string ToString() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"seed {Seed}: {(IsCalm ? "calm" : $"{FaultPercent} % of connections with faults")}, {Clients} clients, pipes of {PipeCapacity}; {Settings.Replace("\n", ", ", StringComparison.Ordinal)}"
+            $"seed {Seed}: {(IsFaultFree ? "calm" : $"{FaultPercent} % of connections with faults")}, {Clients} clients, pipes of {PipeCapacity}; {Settings.Replace("\n", ", ", StringComparison.Ordinal)}"
         );
 
     private static T Pick<T>(System.Random random, params T[] values) => values[random.Next(values.Length)];

@@ -1,7 +1,7 @@
 using System.Net;
-using Dcp.Server.Metrics;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Tests.Simulation.Scripted;
 using Dcp.Wire;
 
@@ -22,11 +22,11 @@ internal sealed class RandomReload(int seed)
     private uint _timeline;
 
     /// <summary>The log with all files, for a failure's message.</summary>
-    internal string Story { get; private set; } = "";
+    internal string Trace { get; private set; } = "";
 
     internal async Task RunAsync()
     {
-        await using var world = World.Start(Options() with { Reactors = _random.Next(1, 3), Seed = seed });
+        await using var world = World.Start(CreateOptions() with { Reactors = _random.Next(1, 3), Seed = seed });
         _hosts = [world.Database, Host(world, "10.0.0.2"), Host(world, "10.0.0.3")];
         world.Database.ChecksOwners = false;
         Promote(0);
@@ -35,19 +35,19 @@ internal sealed class RandomReload(int seed)
             for (var step = 0; step < 100; step++)
             {
                 world.Advance(TimeSpan.FromMilliseconds(_random.Next(1, 1000)));
-                Disturb(world);
+                InjectFault(world);
             }
 
-            Calm(world);
-            AssertAsNew(world);
+            StopFaults(world);
+            AssertLikeFreshStart(world);
         }
         finally
         {
-            Story = string.Join('\n', world.Log.Lines);
+            Trace = string.Join('\n', world.Log.Lines);
         }
     }
 
-    private void Disturb(World world)
+    private void InjectFault(World world)
     {
         var host = Pick(_hosts);
         switch (_random.Next(33))
@@ -57,11 +57,11 @@ internal sealed class RandomReload(int seed)
                 _clients.Add(client);
                 break;
             case < 20 when _clients.Count > 0:
-                if (Pick(_clients) is { IsReady: true, IsClosed: false } speaker)
-                    Speak(speaker);
+                if (Pick(_clients) is { IsReady: true, IsClosed: false } sender)
+                    SendRandomQueries(sender);
                 break;
             case 20 when _clients.Count > 0:
-                Pick(_clients).Leave();
+                Pick(_clients).Terminate();
                 break;
             case 21 or 22:
                 Reload(world);
@@ -76,10 +76,10 @@ internal sealed class RandomReload(int seed)
                 Promote(_random.Next(_hosts.Length));
                 break;
             case 25:
-                PoolSet.Pause(world.Pooler.Host.Catalog.Databases);
+                PoolSet.Pause(world.Pooler.Host.Registry.Databases);
                 break;
             case 26:
-                PoolSet.Resume(world.Pooler.Host.Catalog.Databases);
+                PoolSet.Resume(world.Pooler.Host.Registry.Databases);
                 break;
             case 27:
                 host.LoginDelay = TimeSpan.FromMilliseconds(_random.Next(4) * 700);
@@ -88,17 +88,17 @@ internal sealed class RandomReload(int seed)
                 Pick(host.Backends).Kill(null);
                 break;
             case > 28:
-                Trouble(world, host);
+                InjectHostFault(world, host);
                 break;
         }
     }
 
-    private void Trouble(World world, ScriptedDatabase host)
+    private void InjectHostFault(World world, ScriptedDatabase host)
     {
         switch (_random.Next(8))
         {
             case 0:
-                host.Refusal = host.Refusal is null
+                host.Rejection = host.Rejection is null
                     ? ErrorFields.Fatal(Pick("57P03", "28000", "3D000", "53300"), "no")
                     : null;
                 break;
@@ -106,9 +106,7 @@ internal sealed class RandomReload(int seed)
                 host.Behaviour = (LoginBehaviour)_random.Next(7);
                 break;
             case 2:
-                host.Unanswered = host.Unanswered is null
-                    ? Pick("txid_snapshot_xmin", "pg_settings", "echo", "RESET")
-                    : null;
+                host.HangOn = host.HangOn is null ? Pick("txid_snapshot_xmin", "pg_settings", "echo", "RESET") : null;
                 break;
             case 3:
                 world.Pools.PauseAll();
@@ -121,9 +119,9 @@ internal sealed class RandomReload(int seed)
                     pool.CloseAll("by chance");
                 break;
             case 6:
-                var database = Pick(world.Pooler.Host.Catalog.Databases.ToArray());
+                var database = Pick(world.Pooler.Host.Registry.Databases.ToArray());
                 var state = Pick(AdminState.Ready, AdminState.Drain, AdminState.Maint);
-                _ = database.Targets?.Set(Pick("10.0.0.1", "10.0.0.2", "10.0.0.3"), state, null);
+                _ = database.Targets?.TrySetAdmin(Pick("10.0.0.1", "10.0.0.2", "10.0.0.3"), state, null);
                 break;
             case 7 when _clients.Find(client => client is { IsReady: true, IsClosed: false }) is { } client:
                 if (world.TryConnect() is { } canceller)
@@ -134,7 +132,7 @@ internal sealed class RandomReload(int seed)
         }
     }
 
-    private void Speak(SimClient client)
+    private void SendRandomQueries(SimClient client)
     {
         string[] queries = _random.Next(12) switch
         {
@@ -148,25 +146,25 @@ internal sealed class RandomReload(int seed)
             _ => ["echo out"],
         };
         foreach (var query in queries)
-            client.Query(query);
+            client.SendQuery(query);
     }
 
-    private void Calm(World world)
+    private void StopFaults(World world)
     {
         foreach (var client in _clients)
-            client.Leave();
+            client.Terminate();
         world.Pools.ResumeAll();
-        PoolSet.Resume(world.Pooler.Host.Catalog.Databases);
-        foreach (var targets in world.Pooler.Host.Catalog.Databases.Select(database => database.Targets))
+        PoolSet.Resume(world.Pooler.Host.Registry.Databases);
+        foreach (var targets in world.Pooler.Host.Registry.Databases.Select(database => database.Targets))
         {
-            foreach (var member in targets?.Members ?? [])
-                targets!.Set(member.Name, AdminState.Ready, null);
+            foreach (var target in targets?.Members ?? [])
+                targets!.TrySetAdmin(target.Name, AdminState.Ready, null);
         }
 
         Promote(0);
         foreach (var host in _hosts)
         {
-            (host.Refusal, host.Unanswered, host.Behaviour) = (null, null, LoginBehaviour.Normal);
+            (host.Rejection, host.HangOn, host.Behaviour) = (null, null, LoginBehaviour.Normal);
             host.LoginDelay = TimeSpan.Zero;
             host.Stall(false);
             if (!host.IsListening)
@@ -178,32 +176,32 @@ internal sealed class RandomReload(int seed)
         world.AdvanceSeconds(10);
     }
 
-    private void AssertAsNew(World world)
+    private void AssertLikeFreshStart(World world)
     {
-        var catalog = world.Pooler.Host.Catalog;
+        var catalog = world.Pooler.Host.Registry;
         foreach (var database in catalog.Databases)
         {
-            var client = world.Join("alice", database.Name);
+            var client = world.BeginLogin("alice", database.Name);
             world.AdvanceSeconds(5);
             Assert.True(client.IsReady, $"no login to {database.Name}: {client.Fatal}");
-            Assert.Equal("alive", client.Ask("echo alive").Row);
+            Assert.Equal("alive", client.Execute("echo alive").Row);
         }
 
         // Refused clients stay a problem for a minute.
-        if (world.Pools.Log.Problems.Has(ProblemKind.Login, "clients"))
+        if (world.Pools.Log.Problems.IsActive(ProblemKind.Login, "clients"))
             world.AdvanceSeconds(62);
         Assert.DoesNotContain(world.Pools.Log.Problems.All, problem => problem.Until is null);
-        Assert.All(world.Pools.All, pool => Assert.Equal(catalog.SettingsOf(pool.Database, pool.User), pool.Settings));
+        Assert.All(world.Pools.All, pool => Assert.Equal(catalog.GetSettings(pool.Database, pool.User), pool.Settings));
         Assert.Distinct(world.Pools.All.Select(pool => (pool.Database.Name, pool.User.Name)));
         world.AssertClean();
-        Assert.All(catalog.Hosts.All, host => Assert.Equal(0, host.Budget.Taken));
-        Assert.All(world.Pools.All, pool => Assert.Equal(0, pool.Database.Places));
+        Assert.All(catalog.HostLimits.All, host => Assert.Equal(0, host.Total.Count));
+        Assert.All(world.Pools.All, pool => Assert.Equal(0, pool.Database.HostSlotCount));
         Assert.All(_hosts, host => Assert.Empty(host.Backends));
     }
 
     private void Reload(World world)
     {
-        var options = Options();
+        var options = CreateOptions();
         world.Pools.Log.Note($"next file:\n{options.Databases}\n{options.Settings}");
         Assert.Null(world.Reload(options));
     }
@@ -214,17 +212,17 @@ internal sealed class RandomReload(int seed)
         _timeline++;
         for (var i = 0; i < _hosts.Length; i++)
         {
-            _hosts[i].Defaults[TargetRole.Recovery] = i == primary ? "off" : "on";
+            _hosts[i].Defaults[TargetRole.InHotStandby] = i == primary ? "off" : "on";
             _hosts[i].Defaults[TargetRole.ReadOnlyDefault] = "off";
             _hosts[i].Schema.Timeline = i == primary ? _timeline : 0;
-            _hosts[i].Schema.Log = new LogPosition(i != primary, 100 * _timeline, _timeline);
+            _hosts[i].Schema.Wal = new WalPosition(i != primary, 100 * _timeline, _timeline);
         }
     }
 
     private static ScriptedDatabase Host(World world, string address) =>
         new(world.Network, new IPEndPoint(IPAddress.Parse(address), 5432)) { ChecksOwners = false };
 
-    private WorldOptions Options()
+    private WorldOptions CreateOptions()
     {
         List<string> entries = [];
         foreach (var name in s_databases)
@@ -238,8 +236,8 @@ internal sealed class RandomReload(int seed)
                 "reads=declared",
                 "reads=statement"
             );
-            var own = Pick("", "pool_size=2", "max_db_connections=3", "min_pool_size=1");
-            entries.Add($"{name} = host={hosts} check_user=alice check=pgsql inter=1s {use} {own}");
+            var entryKeys = Pick("", "pool_size=2", "max_db_connections=3", "min_pool_size=1");
+            entries.Add($"{name} = host={hosts} check_user=alice check=pgsql inter=1s {use} {entryKeys}");
         }
 
         if (_random.Next(3) == 0)

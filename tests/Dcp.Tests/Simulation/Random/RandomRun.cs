@@ -8,21 +8,21 @@ namespace Dcp.Tests.Simulation.Random;
 
 /// <summary>
 /// Runs a <see cref="RandomPlan"/>: clients do what clients do, the network and the database go wrong, and in the end
-/// each client has had its own answers and no other, the pooler still works, and nothing is left over. The same seed
+/// each client has had its own responses and no other, the pooler still works, and nothing is left over. The same seed
 /// gives the same run.
 /// </summary>
 internal sealed class RandomRun
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     private readonly RandomPlan _plan;
     private readonly System.Random _random;
     private FaultTransport? _faults;
-    private bool _faultsOver;
+    private bool _faultsStopped;
 
     internal RandomRun(int seed)
     {
-        _plan = RandomPlan.Of(seed);
+        _plan = RandomPlan.FromSeed(seed);
         _random = new System.Random(unchecked(seed + 1_000_000));
     }
 
@@ -30,7 +30,7 @@ internal sealed class RandomRun
     internal ulong Fingerprint { get; private set; }
 
     /// <summary>Plans and log, for a failure's message.</summary>
-    internal string Story { get; private set; } = "";
+    internal string Trace { get; private set; } = "";
 
     internal async Task RunAsync()
     {
@@ -44,7 +44,7 @@ internal sealed class RandomRun
                 Settings = _plan.Settings,
                 Faults = inner =>
                     _faults = new FaultTransport(inner, subject =>
-                        _faultsOver ? FaultPlan.None : _plan.FaultsOf(subject.Number)
+                        _faultsStopped ? FaultPlan.None : _plan.GetFaults(subject.Number)
                     ),
             }
         );
@@ -55,7 +55,7 @@ internal sealed class RandomRun
         finally
         {
             Fingerprint = world.Network.Fingerprint;
-            Story = $"{_plan}\n{_faults!.Describe()}\n{string.Join('\n', world.Log.Lines)}";
+            Trace = $"{_plan}\n{_faults!.Describe()}\n{string.Join('\n', world.Log.Lines)}";
         }
     }
 
@@ -65,12 +65,12 @@ internal sealed class RandomRun
         for (var step = 0; step < 200 && clients.Exists(client => !client.IsCompleted); step++)
         {
             world.Advance(TimeSpan.FromMilliseconds(_random.Next(1, 200)));
-            if (!_plan.IsCalm)
-                Disturb(world);
+            if (!_plan.IsFaultFree)
+                InjectFault(world);
         }
 
-        Calm(world);
-        world.Advance(s_patience + s_patience);
+        StopFaults(world);
+        world.Advance(s_timeout + s_timeout);
         Assert.All(clients, client => Assert.True(client.IsCompleted, "a client is stuck"));
         Assert.All(clients, client => Assert.Null(client.Exception));
         AssertAlive(world);
@@ -82,14 +82,14 @@ internal sealed class RandomRun
         List<Task> tasks = [];
         for (var i = 0; i < _plan.Clients; i++)
         {
-            RandomClient client = new(world, _plan, i, _random.Next(), s_patience);
-            MemoryTransport.Within(world.Network.Outside, () => tasks.Add(client.RunAsync()));
+            RandomClient client = new(world, _plan, i, _random.Next(), s_timeout);
+            MemoryTransport.RunInContext(world.Network.TestReactor, () => tasks.Add(client.RunAsync()));
         }
 
         return tasks;
     }
 
-    private void Disturb(World world)
+    private void InjectFault(World world)
     {
         var database = world.Database;
         switch (_random.Next(24))
@@ -98,16 +98,18 @@ internal sealed class RandomRun
                 database.Stall(!database.IsStalled);
                 break;
             case 1 when database.Backends.Count > 0:
-                database.Backends[_random.Next(database.Backends.Count)].Kill(_random.Next(2) == 0 ? null : Goodbye);
+                database
+                    .Backends[_random.Next(database.Backends.Count)]
+                    .Kill(_random.Next(2) == 0 ? null : ShutdownError);
                 break;
             case 2:
                 if (database.IsListening)
-                    database.Stop(_random.Next(2) == 0 ? null : Goodbye);
+                    database.Stop(_random.Next(2) == 0 ? null : ShutdownError);
                 else
                     database.Start();
                 break;
             case 3:
-                database.Refusal = database.Refusal is null
+                database.Rejection = database.Rejection is null
                     ? ErrorFields.Fatal(_random.Next(2) == 0 ? "57P03" : "28000", "no")
                     : null;
                 break;
@@ -119,10 +121,10 @@ internal sealed class RandomRun
                 database.CancelDelay = TimeSpan.FromMilliseconds(_random.Next(500));
                 break;
             case 6:
-                PoolSet.Pause(world.Pooler.Host.Catalog.Databases);
+                PoolSet.Pause(world.Pooler.Host.Registry.Databases);
                 break;
             case 7 or 8:
-                PoolSet.Resume(world.Pooler.Host.Catalog.Databases);
+                PoolSet.Resume(world.Pooler.Host.Registry.Databases);
                 break;
             case 9:
                 foreach (var pool in world.Pools.All)
@@ -140,19 +142,19 @@ internal sealed class RandomRun
         }
     }
 
-    private static ErrorFields Goodbye => ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection");
+    private static ErrorFields ShutdownError => ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection");
 
-    private void Calm(World world)
+    private void StopFaults(World world)
     {
-        _faultsOver = true;
+        _faultsStopped = true;
         var database = world.Database;
-        database.Refusal = null;
+        database.Rejection = null;
         database.Behaviour = LoginBehaviour.Normal;
         database.LoginDelay = database.CancelDelay = TimeSpan.Zero;
         database.Stall(false);
         if (!database.IsListening)
             database.Start();
-        PoolSet.Resume(world.Pooler.Host.Catalog.Databases);
+        PoolSet.Resume(world.Pooler.Host.Registry.Databases);
     }
 
     /// <summary>After all that, a client is served as if nothing had been.</summary>
@@ -162,7 +164,7 @@ internal sealed class RandomRun
             pool.CloseAll("the trouble is over");
         world.AdvanceSeconds(20);
         var client = world.Login();
-        Assert.Equal("alive", client.Ask("echo alive").Row);
+        Assert.Equal("alive", client.Execute("echo alive").Row);
         Assert.InRange(world.Pools.All.Max(pool => pool.Snapshot().Servers.Count), 0, 8);
     }
 }

@@ -9,26 +9,26 @@ namespace Dcp.Tests.Simulation.Random;
 public sealed class RandomTests
 {
     [Fact]
-    public async Task In_random_runs_each_client_gets_its_own_answers_and_nothing_is_left_open()
+    public async Task In_random_runs_each_client_gets_its_own_responses_and_nothing_is_left_open()
     {
-        var first = Setting("DCP_SIM_FIRST", 1);
-        for (var seed = first; seed < first + Setting("DCP_SIM_SEEDS", 50); seed++)
+        var first = ReadIntVariable("DCP_SIM_FIRST", 1);
+        for (var seed = first; seed < first + ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
         {
             RandomRun run = new(seed);
             var failure = await Record.ExceptionAsync(run.RunAsync);
-            Assert.True(failure is null, $"Seed {seed} failed: {failure}\n\n{run.Story}");
+            Assert.True(failure is null, $"Seed {seed} failed: {failure}\n\n{run.Trace}");
         }
     }
 
     [Fact]
     public async Task After_random_reloads_and_outages_nothing_is_left_of_earlier_files()
     {
-        var first = Setting("DCP_SIM_FIRST", 1);
-        for (var seed = first; seed < first + (Setting("DCP_SIM_SEEDS", 50) / 10); seed++)
+        var first = ReadIntVariable("DCP_SIM_FIRST", 1);
+        for (var seed = first; seed < first + (ReadIntVariable("DCP_SIM_SEEDS", 50) / 10); seed++)
         {
             RandomReload run = new(seed);
             var failure = await Record.ExceptionAsync(run.RunAsync);
-            Assert.True(failure is null, $"Seed {seed} failed: {failure}\n\n{run.Story}");
+            Assert.True(failure is null, $"Seed {seed} failed: {failure}\n\n{run.Trace}");
         }
     }
 
@@ -45,8 +45,8 @@ public sealed class RandomTests
         Assert.Equal(one.Fingerprint, two.Fingerprint);
     }
 
-    internal static int Setting(string name, int otherwise) =>
+    internal static int ReadIntVariable(string name, int fallback) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), CultureInfo.InvariantCulture, out var value)
             ? value
-            : otherwise;
+            : fallback;
 }

@@ -16,19 +16,19 @@ internal enum LoginBehaviour
     Close,
 
     /// <summary>Accepts the login, and closes the connection immediately afterwards.</summary>
-    CloseAfterwards,
+    CloseAfterLogin,
 
-    /// <summary>Accepts the login, and sends the error of idle_session_timeout with the answer.</summary>
+    /// <summary>Accepts the login, and sends the error of idle_session_timeout with the response.</summary>
     TimedOut,
 
-    /// <summary>Accepts the login, and sends a notice with the answer.</summary>
-    Chatty,
+    /// <summary>Accepts the login, and sends a notice with the response.</summary>
+    Notice,
 
     /// <summary>Accepts the login, and sends a warning about the user's password before it is ready.</summary>
     Warning,
 
     /// <summary>Accepts the login, and adds a message that is not allowed there.</summary>
-    OutOfStep,
+    UnexpectedMessage,
 
     /// <summary>Answers in another protocol.</summary>
     Garbage,
@@ -39,11 +39,11 @@ internal static class LoginBehaviours
     /// <summary>Writes the message that follows the login's ReadyForQuery, if there is one.</summary>
     internal static void WriteAfterLogin(this LoginBehaviour behaviour, Connection connection)
     {
-        if (behaviour == LoginBehaviour.Chatty)
+        if (behaviour == LoginBehaviour.Notice)
             BackendMessages.WriteNoticeResponse(connection, ErrorFields.Create("NOTICE", "00000", "welcome"));
         else if (behaviour == LoginBehaviour.TimedOut)
             BackendMessages.WriteErrorResponse(connection, ErrorFields.Fatal(SqlState.IdleSessionTimeout, "too idle"));
-        else if (behaviour == LoginBehaviour.OutOfStep)
+        else if (behaviour == LoginBehaviour.UnexpectedMessage)
             BackendMessages.WriteReadyForQuery(connection, TransactionStatus.Idle);
     }
 }

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <content>Statements that fail a number of times, as if they had conflicts with others.</content>
 internal sealed partial class ScriptedBackend
 {
-    private bool Conflicting(ScriptedStatement statement)
+    private bool ExecuteConflict(ScriptedStatement statement)
     {
         var name = statement.Argument(0);
         var failures = _database.Conflicts.GetValueOrDefault(name);
@@ -18,6 +18,6 @@ internal sealed partial class ScriptedBackend
                 isRows || statement.Argument(2).Length == 0 ? "40001" : statement.Argument(2),
                 "could not serialize access"
             );
-        return Done(isRows ? $"SELECT {statement.Number(2)}" : "UPDATE 1");
+        return WriteComplete(isRows ? $"SELECT {statement.Number(2)}" : "UPDATE 1");
     }
 }

@@ -22,7 +22,7 @@ internal sealed partial class ScriptedBackend
         if (code == FrontendCode.Sync)
         {
             _skipping = false;
-            Ready();
+            WriteReady();
             return;
         }
 
@@ -49,7 +49,7 @@ internal sealed partial class ScriptedBackend
                     return Fail(SqlState.ProtocolViolation, "invalid message format");
                 (close.Kind == ObjectKind.Statement ? _statements : _portals).Remove(Utf8(close.Name));
                 if (close.Kind == ObjectKind.Statement)
-                    _ofSql.Remove(Utf8(close.Name));
+                    _sqlPrepared.Remove(Utf8(close.Name));
                 ServerMessages.WriteCloseComplete(_connection);
                 return true;
             case FrontendCode.Flush:
@@ -70,7 +70,7 @@ internal sealed partial class ScriptedBackend
         var statements = ScriptedStatement.Split(sql);
         if (statements is [{ Verb: "bad" }])
             return Fail(SqlState.SyntaxError, "syntax error at or near \"bad\"");
-        if (IsRefused(sql))
+        if (IsRejected(sql))
             return FailAborted();
         if (_statements.ContainsKey(name))
             return Fail(SqlState.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
@@ -83,9 +83,9 @@ internal sealed partial class ScriptedBackend
     {
         if (!BindMessage.TryParse(body, out var bind))
             return Fail(SqlState.ProtocolViolation, "invalid message format");
-        if (!TryStatement(bind.Statement, out var sql))
+        if (!TryGetStatement(bind.Statement, out var sql))
             return false;
-        if (ScriptedStatement.ParametersOf(sql) is var count && count != bind.Parameters.Count)
+        if (ScriptedStatement.CountParameters(sql) is var count && count != bind.Parameters.Count)
         {
             return Fail(
                 SqlState.ProtocolViolation,
@@ -93,9 +93,9 @@ internal sealed partial class ScriptedBackend
             );
         }
 
-        if (IsRefused(sql))
+        if (IsRejected(sql))
             return FailAborted();
-        _portals[Utf8(bind.Portal)] = ScriptedStatement.Bound(sql, bind);
+        _portals[Utf8(bind.Portal)] = ScriptedStatement.SubstituteParameters(sql, bind);
         ServerMessages.WriteBindComplete(_connection);
         return true;
     }
@@ -107,7 +107,7 @@ internal sealed partial class ScriptedBackend
         string? sql;
         if (describe.Kind == ObjectKind.Statement)
         {
-            if (!TryStatement(describe.Name, out sql))
+            if (!TryGetStatement(describe.Name, out sql))
                 return false;
         }
         else if (!_portals.TryGetValue(Utf8(describe.Name), out sql))
@@ -121,7 +121,7 @@ internal sealed partial class ScriptedBackend
         if (describe.Kind == ObjectKind.Statement)
             ServerMessages.WriteParameterDescription(
                 _connection,
-                [.. Enumerable.Repeat(25, ScriptedStatement.ParametersOf(sql))]
+                [.. Enumerable.Repeat(25, ScriptedStatement.CountParameters(sql))]
             );
         if (rows is not null)
             Describe(rows);
@@ -130,7 +130,7 @@ internal sealed partial class ScriptedBackend
         return true;
     }
 
-    private bool TryStatement(ReadOnlySpan<byte> name, out string sql)
+    private bool TryGetStatement(ReadOnlySpan<byte> name, out string sql)
     {
         var found = _statements.TryGetValue(Utf8(name), out var text);
         sql = text ?? "";
@@ -143,7 +143,7 @@ internal sealed partial class ScriptedBackend
             );
     }
 
-    private bool IsRefused(string sql) =>
+    private bool IsRejected(string sql) =>
         Status == TransactionStatus.Failed
         && ScriptedStatement.Split(sql) is [{ Verb: not ("rollback" or "commit") }, ..];
 
@@ -155,7 +155,7 @@ internal sealed partial class ScriptedBackend
 
     private async Task<bool> ExecutePortalAsync(byte[] body)
     {
-        if (!TryPortal(body, out var sql))
+        if (!TryGetPortal(body, out var sql))
             return Fail("34000", "portal does not exist");
         if (ScriptedStatement.Split(sql) is [var statement])
             return await ExecuteAsync(statement, describe: false);
@@ -163,7 +163,7 @@ internal sealed partial class ScriptedBackend
         return true;
     }
 
-    private bool TryPortal(byte[] body, out string sql)
+    private bool TryGetPortal(byte[] body, out string sql)
     {
         sql = "";
         if (!ExecuteMessage.TryParse(body, out var execute))
@@ -190,7 +190,7 @@ internal sealed partial class ScriptedBackend
                     bytes += body.Length;
                     break;
                 case FrontendCode.CopyDone:
-                    return Done($"COPY {bytes}");
+                    return WriteComplete($"COPY {bytes}");
                 case FrontendCode.CopyFail:
                     return Fail(SqlState.QueryCanceled, "COPY from stdin failed");
                 case FrontendCode.Flush or FrontendCode.Sync:
@@ -205,16 +205,16 @@ internal sealed partial class ScriptedBackend
     {
         ServerMessages.WriteCopyOutResponse(_connection, 0);
         var data = new byte[size];
-        for (var i = 0; i < count && !IsGone; i++)
+        for (var i = 0; i < count && !IsDisconnected; i++)
         {
             ServerMessages.WriteCopyData(_connection, data);
             await DrainAsync();
         }
 
-        if (IsGone)
+        if (IsDisconnected)
             return false;
         ServerMessages.WriteCopyDone(_connection);
-        return Done($"COPY {count}");
+        return WriteComplete($"COPY {count}");
     }
 
     private static string Utf8(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);

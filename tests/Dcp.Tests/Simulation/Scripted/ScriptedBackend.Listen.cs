@@ -11,7 +11,7 @@ internal sealed partial class ScriptedBackend
 {
     private readonly HashSet<string> _channels = [];
     private readonly List<Action> _atCommit = [];
-    private readonly Queue<ScriptedNote> _untold = new();
+    private readonly Queue<ScriptedNotification> _pendingNotifications = new();
 
     /// <summary>Channels that the session listens to.</summary>
     internal IReadOnlyCollection<string> Channels => _channels;
@@ -19,32 +19,43 @@ internal sealed partial class ScriptedBackend
     /// <summary>
     /// Receives a committed notification. It is sent to the client when no transaction is open: at once, or at its end.
     /// </summary>
-    internal void Notify(ScriptedNote note)
+    internal void Notify(ScriptedNotification notification)
     {
-        if (_channels.Contains(note.Channel))
-            _untold.Enqueue(note);
+        if (_channels.Contains(notification.Channel))
+            _pendingNotifications.Enqueue(notification);
     }
 
     /// <summary>Sends the waiting notifications, if the session's state allows it.</summary>
-    internal void Tell()
+    internal void FlushNotifications()
     {
-        if (_untold.Count == 0 || !_isWaiting || Status != TransactionStatus.Idle || IsGone || _database.IsStalled)
+        if (
+            _pendingNotifications.Count == 0
+            || !_isWaiting
+            || Status != TransactionStatus.Idle
+            || IsDisconnected
+            || _database.IsStalled
+        )
             return;
-        WriteNotes();
+        WriteNotifications();
         _connection.Flush();
     }
 
-    private void WriteNotes()
+    private void WriteNotifications()
     {
-        while (_untold.TryDequeue(out var note))
+        while (_pendingNotifications.TryDequeue(out var notification))
         {
             // Notifications that were not sent before an UNLISTEN are dropped.
-            if (_channels.Contains(note.Channel))
-                ServerMessages.WriteNotificationResponse(_connection, note.ProcessId, note.Channel, note.Payload);
+            if (_channels.Contains(notification.Channel))
+                ServerMessages.WriteNotificationResponse(
+                    _connection,
+                    notification.ProcessId,
+                    notification.Channel,
+                    notification.Payload
+                );
         }
     }
 
-    private bool Listening(ScriptedStatement statement)
+    private bool ExecuteListen(ScriptedStatement statement)
     {
         var channel = statement.Argument(0);
         switch (statement.Verb)
@@ -63,10 +74,11 @@ internal sealed partial class ScriptedBackend
                 break;
         }
 
-        return Done(statement.Verb.ToUpperInvariant());
+        return WriteComplete(statement.Verb.ToUpperInvariant());
     }
 
-    private bool NoteCount() => Row(_database.Notes.Count.ToString(CultureInfo.InvariantCulture));
+    private bool WriteNotificationCount() =>
+        WriteRow(_database.Notifications.Count.ToString(CultureInfo.InvariantCulture));
 
     private void AtCommit(Action action)
     {
@@ -76,7 +88,7 @@ internal sealed partial class ScriptedBackend
             _atCommit.Add(action);
     }
 
-    private void EndNotes(bool commits)
+    private void EndListenTransaction(bool commits)
     {
         if (commits)
             _atCommit.ForEach(action => action());

@@ -16,15 +16,15 @@ internal sealed partial class ScriptedBackend
             return false;
         }
 
-        ProcessId = _database.Began(this);
+        ProcessId = _database.OnBackendStarted(this);
         UserName = packet.Parameters.User!;
         DatabaseName = packet.Parameters.Database!;
         if (_database.LoginDelay > TimeSpan.Zero)
-            await PassAsync(_database.LoginDelay);
+            await DelayAsync(_database.LoginDelay);
         switch (_database.Behaviour)
         {
             case LoginBehaviour.Silent:
-                while (!IsGone)
+                while (!IsDisconnected)
                     await _signal.WaitAsync();
                 return false;
             case LoginBehaviour.Close:
@@ -34,9 +34,9 @@ internal sealed partial class ScriptedBackend
                 return false;
         }
 
-        if (Refusal(packet) is { } refusal)
-            return Refuse(refusal);
-        FrontendLogin login = new(_database.Method, UserName, SecretOf(UserName), _database.Logins);
+        if (GetRejection(packet) is { } rejection)
+            return Reject(rejection);
+        FrontendLogin login = new(_database.Method, UserName, GetSecret(UserName), _database.Logins);
         var step = login.Begin(_connection);
         while (step == LoginStep.Continue)
         {
@@ -47,18 +47,18 @@ internal sealed partial class ScriptedBackend
         }
 
         if (step == LoginStep.Failed)
-            return Refuse(ErrorFields.Fatal(login.Failure!.SqlState, login.Failure.Message));
-        Welcome();
-        return _database.Behaviour != LoginBehaviour.CloseAfterwards;
+            return Reject(ErrorFields.Fatal(login.Failure!.SqlState, login.Failure.Message));
+        WriteLoginResponse();
+        return _database.Behaviour != LoginBehaviour.CloseAfterLogin;
     }
 
-    private UserSecret SecretOf(string user) =>
+    private UserSecret GetSecret(string user) =>
         _database.Secrets.TryGetValue(user, out var secret) ? UserSecret.Parse(secret) : UserSecret.NoPassword;
 
-    private ErrorFields? Refusal(StartupPacket packet)
+    private ErrorFields? GetRejection(StartupPacket packet)
     {
-        if (_database.Refusal is not null)
-            return _database.Refusal;
+        if (_database.Rejection is not null)
+            return _database.Rejection;
         if (_database.Databases is { } databases && !databases.Contains(DatabaseName))
             return ErrorFields.Fatal(SqlState.InvalidCatalogName, $"database \"{DatabaseName}\" does not exist");
         foreach (var (name, value) in packet.Parameters)
@@ -72,16 +72,16 @@ internal sealed partial class ScriptedBackend
         return null;
     }
 
-    private bool Refuse(ErrorFields error)
+    private bool Reject(ErrorFields error)
     {
         BackendMessages.WriteErrorResponse(_connection, error);
         return false;
     }
 
-    private void Welcome()
+    private void WriteLoginResponse()
     {
         BackendMessages.WriteAuthenticationOk(_connection);
-        foreach (var (name, value) in _parameters.Reported.Concat(_database.Facts))
+        foreach (var (name, value) in _parameters.Reported.Concat(_database.ExtraParameters))
             BackendMessages.WriteParameterStatus(_connection, name, value);
         BackendMessages.WriteBackendKeyData(_connection, ProcessId, Key);
         if (_database.Behaviour == LoginBehaviour.Warning)
@@ -96,7 +96,7 @@ internal sealed partial class ScriptedBackend
     {
         while (true)
         {
-            if (TryStartup(out var packet))
+            if (TryReadStartup(out var packet))
             {
                 if (packet!.Kind is StartupKind.Startup or StartupKind.CancelRequest)
                     return packet;
@@ -105,13 +105,13 @@ internal sealed partial class ScriptedBackend
                 continue;
             }
 
-            if (IsGone)
+            if (IsDisconnected)
                 return null;
             await _signal.WaitAsync();
         }
     }
 
-    private bool TryStartup(out StartupPacket? packet)
+    private bool TryReadStartup(out StartupPacket? packet)
     {
         packet = null;
         var result = _assembler.NextStartup(_connection.Input, out var consumed, out var body);
@@ -125,11 +125,11 @@ internal sealed partial class ScriptedBackend
 
     private async Task CancelAsync(StartupPacket packet)
     {
-        _database.NoteCancel();
+        _database.RecordCancel();
         if (_database.CancelDelay > TimeSpan.Zero)
-            await PassAsync(_database.CancelDelay);
+            await DelayAsync(_database.CancelDelay);
         _database.Cancel(packet.ProcessId, packet.CancelKey.Span);
         if (_database.CancelHold > TimeSpan.Zero)
-            await PassAsync(_database.CancelHold);
+            await DelayAsync(_database.CancelHold);
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Tests.Simulation.Scripted;
 internal sealed partial class ScriptedBackend
 {
     /// <summary>Those that were prepared by SQL, with the text that did it.</summary>
-    private readonly Dictionary<string, string> _ofSql = [];
+    private readonly Dictionary<string, string> _sqlPrepared = [];
 
     private bool PrepareBySql(ScriptedStatement statement)
     {
@@ -14,8 +14,8 @@ internal sealed partial class ScriptedBackend
         if (_statements.ContainsKey(name))
             return Fail(SqlState.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
         _statements[name] = string.Join(' ', statement.Arguments.Skip(2));
-        _ofSql[name] = statement.Text;
-        return Done("PREPARE");
+        _sqlPrepared[name] = statement.Text;
+        return WriteComplete("PREPARE");
     }
 
     private async Task<bool> ExecuteNamedAsync(ScriptedStatement statement, bool describe)
@@ -35,17 +35,17 @@ internal sealed partial class ScriptedBackend
         if (statement.IsAll)
         {
             DeallocateAll();
-            return Done("DEALLOCATE ALL");
+            return WriteComplete("DEALLOCATE ALL");
         }
 
-        return _ofSql.Remove(name) | _statements.Remove(name) ? Done("DEALLOCATE") : FailUnknown(name);
+        return _sqlPrepared.Remove(name) | _statements.Remove(name) ? WriteComplete("DEALLOCATE") : FailUnknown(name);
     }
 
     private void DeallocateAll()
     {
         foreach (var name in Statements.ToArray())
             _statements.Remove(name);
-        _ofSql.Clear();
+        _sqlPrepared.Clear();
     }
 
     private bool FailUnknown(string name) =>

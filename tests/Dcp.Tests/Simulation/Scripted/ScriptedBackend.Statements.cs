@@ -6,20 +6,20 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <content>The effect of each statement.</content>
 internal sealed partial class ScriptedBackend
 {
-    private readonly ScriptedOwner _owner = new();
+    private readonly TransactionOwnerCheck _owner = new();
 
     private async Task QueryAsync(string sql)
     {
         _statements.Remove("");
         _parameters.BeginQuery();
         _database.Queries.Add(sql);
-        if (_database.Schema.Answer(sql) is { } rows)
+        if (_database.Schema.GetRows(sql) is { } rows)
         {
-            await AwaitAnswerAsync(sql);
-            if (_database.Schema.ReadingTime > TimeSpan.Zero)
-                await PassAsync(_database.Schema.ReadingTime);
-            Rows(rows);
-            Ready();
+            await HangIfConfiguredAsync(sql);
+            if (_database.Schema.LoadDuration > TimeSpan.Zero)
+                await DelayAsync(_database.Schema.LoadDuration);
+            WriteRows(rows);
+            WriteReady();
             return;
         }
 
@@ -32,22 +32,22 @@ internal sealed partial class ScriptedBackend
                 break;
         }
 
-        Ready();
+        WriteReady();
     }
 
-    private async Task AwaitAnswerAsync(string sql)
+    private async Task HangIfConfiguredAsync(string sql)
     {
-        while (!IsGone && _database.Unanswered is { } text && sql.Contains(text, StringComparison.Ordinal))
+        while (!IsDisconnected && _database.HangOn is { } text && sql.Contains(text, StringComparison.Ordinal))
             await _signal.WaitAsync();
     }
 
-    private void Ready()
+    private void WriteReady()
     {
         if (Status == TransactionStatus.Idle)
             _portals.Clear();
-        if (Status == TransactionStatus.Idle && !IsGone)
-            WriteNotes();
-        if (!IsGone)
+        if (Status == TransactionStatus.Idle && !IsDisconnected)
+            WriteNotifications();
+        if (!IsDisconnected)
             BackendMessages.WriteReadyForQuery(_connection, Status);
     }
 
@@ -59,27 +59,27 @@ internal sealed partial class ScriptedBackend
             _owner.Check(statement, Status);
         if (Status == TransactionStatus.Failed && statement.Verb is not ("rollback" or "commit"))
             return FailAborted();
-        await AwaitAnswerAsync(statement.Text);
+        await HangIfConfiguredAsync(statement.Text);
         if (describe && statement.HasRows)
             Describe(statement);
-        if (ScriptedCatalogue.Answer(statement, _parameters, _channels, _ofSql, _database.Schema) is { } rows)
-            return Rows(rows);
+        if (ScriptedProbes.GetRows(statement, _parameters, _channels, _sqlPrepared, _database.Schema) is { } rows)
+            return WriteRows(rows);
         switch (statement.Verb)
         {
             case "echo":
-                return Row(string.Join(' ', statement.Arguments));
+                return WriteRow(string.Join(' ', statement.Arguments));
             case "pid":
-                return Row(ProcessId.ToString(CultureInfo.InvariantCulture));
+                return WriteRow(ProcessId.ToString(CultureInfo.InvariantCulture));
             case "secret":
-                return _database.SecretOf(statement) is { } secret ? Rows([secret]) : Done("SELECT 0");
+                return _database.GetSecret(statement) is { } secret ? WriteRows([secret]) : WriteComplete("SELECT 0");
             case "notice":
                 BackendMessages.WriteNoticeResponse(
                     _connection,
                     ErrorFields.Create("NOTICE", "00000", statement.Argument(0))
                 );
-                return Row("noticed");
+                return WriteRow("noticed");
             case "rows":
-                return await RowsAsync(statement.Number(0), statement.Number(1));
+                return await StreamRowsAsync(statement.Number(0), statement.Number(1));
             case "sleep":
                 return await SleepAsync(TimeSpan.FromMilliseconds(statement.Number(0)));
             case "rollback" when statement.Argument(0) == "TO":
@@ -88,15 +88,15 @@ internal sealed partial class ScriptedBackend
                 Status = TransactionStatus.Idle;
                 return Fail("40001", "could not serialize access");
             case "begin" or "commit" or "rollback":
-                return Transaction(statement.Verb);
+                return ExecuteTransactionControl(statement.Verb);
             case "set_config" or "set" or "reset" or "show" or "discard" or "create":
-                return Setting(statement);
+                return ExecuteSetting(statement);
             case "listen" or "unlisten" or "notify":
-                return Listening(statement);
+                return ExecuteListen(statement);
             case "notes":
-                return NoteCount();
+                return WriteNotificationCount();
             case "close":
-                return Done("CLOSE CURSOR ALL");
+                return WriteComplete("CLOSE CURSOR ALL");
             case "deallocate":
                 return Deallocate(statement);
             case "prepare":
@@ -108,7 +108,7 @@ internal sealed partial class ScriptedBackend
             case "copy":
                 return await CopyInAsync(statement.Arguments is [_, "fail", ..] ? statement.Number(2) : int.MaxValue);
             case "update" or "values":
-                return Conflicting(statement);
+                return ExecuteConflict(statement);
             case "fail":
                 return Fail(statement.Argument(0), "told to fail");
             case "die":
@@ -127,13 +127,13 @@ internal sealed partial class ScriptedBackend
                 return false;
             case "nonsense":
                 ServerMessages.WriteBindComplete(_connection);
-                return Done("NONSENSE");
+                return WriteComplete("NONSENSE");
             default:
                 return Fail(SqlState.SyntaxError, $"syntax error at \"{statement.Verb}\"");
         }
     }
 
-    private bool Done(string tag)
+    private bool WriteComplete(string tag)
     {
         BackendMessages.WriteCommandComplete(_connection, tag);
         return true;
@@ -142,18 +142,18 @@ internal sealed partial class ScriptedBackend
     private void Describe(ScriptedStatement statement) =>
         BackendMessages.WriteRowDescription(_connection, [.. statement.Columns.Select(FieldDescription.Text)]);
 
-    private bool Row(string value) => Rows(new[] { new[] { value } });
+    private bool WriteRow(string value) => WriteRows(new[] { new[] { value } });
 
-    private bool Rows(IEnumerable<string?[]> rows)
+    private bool WriteRows(IEnumerable<string?[]> rows)
     {
         foreach (var row in rows)
             BackendMessages.WriteDataRow(_connection, row);
-        return Done("SELECT");
+        return WriteComplete("SELECT");
     }
 
     private bool Fail(string sqlState, string message)
     {
-        if (IsGone)
+        if (IsDisconnected)
             return false;
         BackendMessages.WriteErrorResponse(_connection, ErrorFields.Error(sqlState, message));
         if (Status == TransactionStatus.InTransaction)
@@ -161,30 +161,30 @@ internal sealed partial class ScriptedBackend
         return false;
     }
 
-    private async Task<bool> RowsAsync(int count, int size)
+    private async Task<bool> StreamRowsAsync(int count, int size)
     {
-        for (var i = 0; i < count && !IsGone; i++)
+        for (var i = 0; i < count && !IsDisconnected; i++)
         {
             BackendMessages.WriteDataRow(_connection, new string((char)('a' + (i % 26)), size));
             await DrainAsync();
         }
 
-        return !IsGone && Done($"SELECT {count}");
+        return !IsDisconnected && WriteComplete($"SELECT {count}");
     }
 
     private async Task<bool> SleepAsync(TimeSpan time)
     {
         _running = true;
         _connection.Flush();
-        await PassAsync(time);
+        await DelayAsync(time);
         _running = false;
         if (!_cancelled)
-            return !IsGone && Row("slept");
+            return !IsDisconnected && WriteRow("slept");
         _cancelled = false;
         return Fail(SqlState.QueryCanceled, "canceling statement due to user request");
     }
 
-    private bool Transaction(string verb)
+    private bool ExecuteTransactionControl(string verb)
     {
         if (verb == "begin")
         {
@@ -192,52 +192,52 @@ internal sealed partial class ScriptedBackend
                 _parameters.Begin();
             if (Status == TransactionStatus.Idle)
                 Status = TransactionStatus.InTransaction;
-            return Done("BEGIN");
+            return WriteComplete("BEGIN");
         }
 
         var commits = verb == "commit" && Status == TransactionStatus.InTransaction;
         if (Status != TransactionStatus.Idle)
-            Change(parameters => parameters.End(commits));
+            ChangeParameters(parameters => parameters.End(commits));
         Status = TransactionStatus.Idle;
-        EndNotes(commits);
-        return Done(commits ? "COMMIT" : "ROLLBACK");
+        EndListenTransaction(commits);
+        return WriteComplete(commits ? "COMMIT" : "ROLLBACK");
     }
 
-    private bool Setting(ScriptedStatement statement)
+    private bool ExecuteSetting(ScriptedStatement statement)
     {
         var name = statement.Argument(0);
         switch (statement.Verb)
         {
             case "show":
                 return _parameters.TryGet(name, out var shown)
-                    ? Row(shown)
+                    ? WriteRow(shown)
                     : Fail(SqlState.UndefinedObject, $"unrecognized parameter \"{name}\"");
             case "discard" when !statement.IsAll:
-                return Done($"DISCARD {statement.Argument(0)}");
+                return WriteComplete($"DISCARD {statement.Argument(0)}");
             case "discard":
                 DeallocateAll();
                 _channels.Clear();
-                Change(parameters => parameters.ResetAll());
-                return Done("DISCARD ALL");
+                ChangeParameters(parameters => parameters.ResetAll());
+                return WriteComplete("DISCARD ALL");
             case "create" when statement.Argument(0) == "temp" && !_parameters.TryMakeTemporaryTable():
                 return Fail(SqlState.FeatureNotSupported, "temporary tables are only supported experimentally");
             case "create":
-                return Done(statement.Argument(0) == "function" ? "CREATE FUNCTION" : "CREATE TABLE");
+                return WriteComplete(statement.Argument(0) == "function" ? "CREATE FUNCTION" : "CREATE TABLE");
             case "reset" when _parameters.ReadsHistory && (statement.IsAll || name == "transaction_read_only"):
                 return Fail(SqlState.SyntaxError, "AS OF SYSTEM TIME specified with READ WRITE mode");
             case "reset":
-                Change(parameters =>
+                ChangeParameters(parameters =>
                 {
                     if (statement.IsAll)
                         parameters.ResetAll();
                     else
                         parameters.Reset(name);
                 });
-                return Done("RESET");
+                return WriteComplete("RESET");
         }
 
         string? wrong = null;
-        Change(parameters =>
+        ChangeParameters(parameters =>
         {
             if (statement.Verb == "set" && statement.Argument(1) == "default")
                 parameters.Reset(name);
@@ -246,15 +246,15 @@ internal sealed partial class ScriptedBackend
         });
         if (wrong is not null)
             return Fail(wrong, $"invalid value for parameter \"{name}\": \"{statement.Argument(1)}\"");
-        return statement.Verb == "set" ? Done("SET") : Row(statement.Argument(1));
+        return statement.Verb == "set" ? WriteComplete("SET") : WriteRow(statement.Argument(1));
     }
 
     /// <summary>Reports all parameters that have another value afterwards.</summary>
-    private void Change(Action<ScriptedParameters> change)
+    private void ChangeParameters(Action<ScriptedParameters> change)
     {
         var before = _parameters.Copy();
         change(_parameters);
-        foreach (var (name, value) in _parameters.Told)
+        foreach (var (name, value) in _parameters.ReportedOnChange)
         {
             if (before[name] != value)
                 BackendMessages.WriteParameterStatus(_connection, name, value);

@@ -11,12 +11,12 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// </summary>
 internal sealed partial class ScriptedBackend : IDisposable
 {
-    private const int LongestMessage = 64 * 1024 * 1024;
+    private const int MaxMessageLength = 64 * 1024 * 1024;
 
     private readonly ScriptedDatabase _database;
     private readonly Connection _connection;
     private readonly Signal _signal;
-    private readonly MessageAssembler _assembler = new(LongestMessage);
+    private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private ScriptedParameters _parameters;
     private bool _running;
     private bool _isWaiting;
@@ -45,7 +45,7 @@ internal sealed partial class ScriptedBackend : IDisposable
     /// <summary>Settings as they are now.</summary>
     internal Dictionary<string, string> Parameters => _parameters.Copy();
 
-    private bool IsGone => !_connection.IsAlive;
+    private bool IsDisconnected => !_connection.IsAlive;
 
     internal async Task RunAsync()
     {
@@ -58,7 +58,7 @@ internal sealed partial class ScriptedBackend : IDisposable
         }
         finally
         {
-            _database.Ended(this);
+            _database.OnBackendEnded(this);
             // Not within a delivery: bytes that are being delivered count as unread, and closing would reset the
             // connection.
             _connection.Reactor.Post(_connection.Close);
@@ -69,15 +69,15 @@ internal sealed partial class ScriptedBackend : IDisposable
     public void Dispose() => _assembler.Dispose();
 
     /// <summary>Ends the session from outside: with an error, or at once. On any thread of the test's.</summary>
-    internal void Kill(ErrorFields? goodbye) => MemoryTransport.Within(_connection.Reactor, () =>
+    internal void Kill(ErrorFields? shutdownError) => MemoryTransport.RunInContext(_connection.Reactor, () =>
         {
-            if (goodbye is null)
+            if (shutdownError is null)
             {
                 _connection.Abort();
             }
             else
             {
-                BackendMessages.WriteErrorResponse(_connection, goodbye);
+                BackendMessages.WriteErrorResponse(_connection, shutdownError);
                 _connection.Close();
             }
 
@@ -85,16 +85,16 @@ internal sealed partial class ScriptedBackend : IDisposable
         });
 
     /// <summary>The server process has ended: it reads nothing more.</summary>
-    internal bool IsDeaf { get; set; }
+    internal bool HasStoppedReading { get; set; }
 
     /// <summary>Tells the client something that it did not ask for.</summary>
-    internal void Say(Action<Connection> write) => MemoryTransport.Within(_connection.Reactor, () =>
+    internal void SendUnsolicited(Action<Connection> write) => MemoryTransport.RunInContext(_connection.Reactor, () =>
         {
             write(_connection);
             _connection.Flush();
         });
 
-    internal void Wake() => MemoryTransport.Within(_connection.Reactor, _signal.Set);
+    internal void Wake() => MemoryTransport.RunInContext(_connection.Reactor, _signal.Set);
 
     /// <summary>A cancel request has come: it ends what runs, and is forgotten when nothing does.</summary>
     internal void Cancel()
@@ -107,9 +107,13 @@ internal sealed partial class ScriptedBackend : IDisposable
 
     private async Task<bool> ServeAsync(FrontendCode code, byte[] body)
     {
-        if (_database.Goodbye is { } goodbye && Status == TransactionStatus.Idle && code != FrontendCode.Terminate)
+        if (
+            _database.DrainError is { } shutdownError
+            && Status == TransactionStatus.Idle
+            && code != FrontendCode.Terminate
+        )
         {
-            BackendMessages.WriteErrorResponse(_connection, goodbye);
+            BackendMessages.WriteErrorResponse(_connection, shutdownError);
             return false;
         }
 
@@ -118,7 +122,7 @@ internal sealed partial class ScriptedBackend : IDisposable
             case FrontendCode.Query when _skipping:
                 break;
             case FrontendCode.Query:
-                if (!Text(body, out var sql))
+                if (!TryParseQuery(body, out var sql))
                 {
                     EndByViolation();
                     return false;
@@ -138,7 +142,7 @@ internal sealed partial class ScriptedBackend : IDisposable
 
         _connection.Flush();
         await DrainAsync();
-        return !IsGone;
+        return !IsDisconnected;
     }
 
     /// <summary>The next message, or null at the end.</summary>
@@ -146,12 +150,12 @@ internal sealed partial class ScriptedBackend : IDisposable
     {
         while (true)
         {
-            if (!_database.IsStalled && !IsDeaf && TryNext(out var code, out var body))
+            if (!_database.IsStalled && !HasStoppedReading && TryNext(out var code, out var body))
                 return (code, body);
-            if (IsGone && (_database.IsStalled || IsDeaf || _connection.Input.IsEmpty))
+            if (IsDisconnected && (_database.IsStalled || HasStoppedReading || _connection.Input.IsEmpty))
                 return null;
             _isWaiting = true;
-            Tell();
+            FlushNotifications();
             await _signal.WaitAsync();
             _isWaiting = false;
         }
@@ -180,15 +184,15 @@ internal sealed partial class ScriptedBackend : IDisposable
     }
 
     /// <summary>Lets time pass; ends early when cancelled or gone.</summary>
-    private async Task PassAsync(TimeSpan time)
+    private async Task DelayAsync(TimeSpan time)
     {
-        var over = false;
+        var isDue = false;
         var timer = _connection.Reactor.Schedule(time, () =>
         {
-            over = true;
+            isDue = true;
             _signal.Set();
         });
-        while (!over && !_cancelled && (!IsGone || _database.IgnoresDisconnects))
+        while (!isDue && !_cancelled && (!IsDisconnected || _database.IgnoresDisconnects))
             await _signal.WaitAsync();
         timer.Cancel();
     }
@@ -196,11 +200,11 @@ internal sealed partial class ScriptedBackend : IDisposable
     private async Task DrainAsync()
     {
         _connection.Flush();
-        while (_connection.IsCongested && !IsGone)
+        while (_connection.IsCongested && !IsDisconnected)
             await _signal.WaitAsync();
     }
 
-    private static bool Text(byte[] body, out string text)
+    private static bool TryParseQuery(byte[] body, out string text)
     {
         var parsed = QueryMessage.TryParse(body, out var message);
         text = Encoding.UTF8.GetString(message.Sql);

@@ -42,10 +42,10 @@ internal sealed class ScriptedDatabase
     /// <summary>Names of databases; null has every one.</summary>
     internal string[]? Databases { get; set; }
 
-    internal Dictionary<string, string> Defaults { get; } = ScriptedParameters.Usual();
+    internal Dictionary<string, string> Defaults { get; } = ScriptedParameters.CreateDefaults();
 
     /// <summary>Parameters that it reports at a login, in addition to its settings.</summary>
-    internal List<(string Name, string Value)> Facts { get; } = [];
+    internal List<(string Name, string Value)> ExtraParameters { get; } = [];
 
     /// <summary>The catalog's information about functions that may change a session.</summary>
     internal ScriptedSchema Schema { get; } = new();
@@ -56,18 +56,18 @@ internal sealed class ScriptedDatabase
     internal LoginBehaviour Behaviour { get; set; }
 
     /// <summary>The error for every login.</summary>
-    internal ErrorFields? Refusal { get; set; }
+    internal ErrorFields? Rejection { get; set; }
 
     /// <summary>
     /// The database drains: a request outside of a transaction gets this error and the end of the connection, and is
     /// not executed. Sessions end at their next request, not by themselves.
     /// </summary>
-    internal ErrorFields? Goodbye { get; set; }
+    internal ErrorFields? DrainError { get; set; }
 
     /// <summary>Statements with this text are never answered; null: all are.</summary>
-    internal string? Unanswered { get; set; }
+    internal string? HangOn { get; set; }
 
-    /// <summary>Time between the startup packet and the answer.</summary>
+    /// <summary>Time between the startup packet and the response.</summary>
     internal TimeSpan LoginDelay { get; set; }
 
     /// <summary>Time between a cancel request and its effect.</summary>
@@ -84,13 +84,13 @@ internal sealed class ScriptedDatabase
 
     internal bool FailsCommit() => FailingCommits > 0 && FailingCommits-- > 0;
 
-    /// <summary>The row that a question for a user's secret is answered by; null: there is no such user.</summary>
-    internal string[]? SecretOf(ScriptedStatement question)
+    /// <summary>The row that auth_query returns for a user; null: there is no such user.</summary>
+    internal string[]? GetSecret(ScriptedStatement probe)
     {
-        var user = question.Argument(question.Arguments.Length - 1);
+        var user = probe.Argument(probe.Arguments.Length - 1);
         if (!Secrets.TryGetValue(user, out var secret))
             return null;
-        return question.Columns.Length == 2 ? [user, secret] : [secret];
+        return probe.Columns.Length == 2 ? [user, secret] : [secret];
     }
 
     /// <summary>A statement keeps running after its connection is closed, as on PostgreSQL by default.</summary>
@@ -103,7 +103,7 @@ internal sealed class ScriptedDatabase
     internal IReadOnlyList<ScriptedBackend> Backends => _backends;
 
     /// <summary>The most sessions that there have been together.</summary>
-    internal int Peak { get; private set; }
+    internal int PeakSessions { get; private set; }
 
     /// <summary>Startup packets so far.</summary>
     internal int LoginCount { get; private set; }
@@ -124,13 +124,13 @@ internal sealed class ScriptedDatabase
     internal List<string> Queries { get; } = [];
 
     /// <summary>Every committed notification, in the order in which sessions receive them.</summary>
-    internal List<ScriptedNote> Notes { get; } = [];
+    internal List<ScriptedNotification> Notifications { get; } = [];
 
     /// <summary>Delay until a listening session receives a notification; null for none.</summary>
-    internal Func<TimeSpan>? NoteDelay { get; set; }
+    internal Func<TimeSpan>? NotificationDelay { get; set; }
 
     /// <summary>Those of <see cref="Executed"/> that begin with a verb, without their process ids.</summary>
-    internal IEnumerable<string> ExecutedOf(string verb) =>
+    internal IEnumerable<string> GetExecuted(string verb) =>
         Executed
             .Select(line => line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..])
             .Where(text => text.StartsWith(verb, StringComparison.Ordinal));
@@ -138,14 +138,14 @@ internal sealed class ScriptedDatabase
     /// <summary>From the next login on it is CockroachDB, and says so.</summary>
     internal void BecomeCockroach()
     {
-        foreach (var (name, value) in ScriptedParameters.OfCockroach)
+        foreach (var (name, value) in ScriptedParameters.CockroachDefaults)
             Defaults[name] = value;
     }
 
     /// <summary>Listens again.</summary>
     internal void Start()
     {
-        _listener = _transport.ListenOutside(_endPoint, connection =>
+        _listener = _transport.ListenOnTestReactor(_endPoint, connection =>
             _tasks.Add(new ScriptedBackend(this, connection).RunAsync())
         );
         IsListening = true;
@@ -154,14 +154,14 @@ internal sealed class ScriptedDatabase
     internal bool IsListening { get; private set; }
 
     /// <summary>
-    /// Is down: refuses connections, and those that there are end as <paramref name="goodbye"/> says (null: without a
-    /// word).
+    /// Is down: refuses connections, and those that there are end as <paramref name="shutdownError"/> says (null:
+    /// without a word).
     /// </summary>
-    internal void Stop(ErrorFields? goodbye = null)
+    internal void Stop(ErrorFields? shutdownError = null)
     {
         StopListening();
         foreach (var backend in _backends.ToArray())
-            backend.Kill(goodbye);
+            backend.Kill(shutdownError);
     }
 
     /// <summary>Refuses new connections; existing ones continue.</summary>
@@ -179,7 +179,7 @@ internal sealed class ScriptedDatabase
     }
 
     /// <summary>Throws what went wrong in the script itself.</summary>
-    internal void AssertSound()
+    internal void ThrowIfFaulted()
     {
         foreach (var task in _tasks)
         {
@@ -188,15 +188,15 @@ internal sealed class ScriptedDatabase
         }
     }
 
-    internal int Began(ScriptedBackend backend)
+    internal int OnBackendStarted(ScriptedBackend backend)
     {
         _backends.Add(backend);
         LoginCount++;
-        Peak = Math.Max(Peak, _backends.Count);
+        PeakSessions = Math.Max(PeakSessions, _backends.Count);
         return ++_lastProcessId;
     }
 
-    internal void Ended(ScriptedBackend backend) => _backends.Remove(backend);
+    internal void OnBackendEnded(ScriptedBackend backend) => _backends.Remove(backend);
 
     /// <summary>
     /// As the postmaster does: what runs on the session is cancelled; without a right key, nothing is.
@@ -213,19 +213,19 @@ internal sealed class ScriptedDatabase
 
     internal void Notify(ScriptedBackend from, string channel, string payload)
     {
-        ScriptedNote note = new(from.DatabaseName, from.ProcessId, channel, payload);
-        Notes.Add(note);
+        ScriptedNotification notification = new(from.DatabaseName, from.ProcessId, channel, payload);
+        Notifications.Add(notification);
         foreach (var backend in _backends.ToArray())
         {
-            if (backend.DatabaseName != note.Database)
+            if (backend.DatabaseName != notification.Database)
                 continue;
-            backend.Notify(note);
-            if (NoteDelay?.Invoke() is { Ticks: > 0 } delay)
-                _transport.Outside.Schedule(delay, backend.Tell);
+            backend.Notify(notification);
+            if (NotificationDelay?.Invoke() is { Ticks: > 0 } delay)
+                _transport.TestReactor.Schedule(delay, backend.FlushNotifications);
             else
-                _transport.Outside.Post(backend.Tell);
+                _transport.TestReactor.Post(backend.FlushNotifications);
         }
     }
 
-    internal void NoteCancel() => Cancels++;
+    internal void RecordCancel() => Cancels++;
 }

@@ -23,9 +23,9 @@ internal sealed class ScriptedParameters
     ];
 
     /// <summary>CockroachDB tells more at a login than of changes.</summary>
-    private static readonly string[] s_reportedByCockroach = ["crdb_version", "search_path"];
+    private static readonly string[] s_cockroachLoginReports = ["crdb_version", "search_path"];
 
-    private static readonly string[] s_toldByCockroach =
+    private static readonly string[] s_cockroachChangeReports =
     [
         "application_name",
         "DateStyle",
@@ -54,7 +54,7 @@ internal sealed class ScriptedParameters
     }
 
     /// <summary>A database's usual parameters.</summary>
-    internal static Dictionary<string, string> Usual() =>
+    internal static Dictionary<string, string> CreateDefaults() =>
         new(StringComparer.OrdinalIgnoreCase)
         {
             ["server_version"] = "15.4",
@@ -73,7 +73,7 @@ internal sealed class ScriptedParameters
         };
 
     /// <summary>Additional parameters of CockroachDB.</summary>
-    internal static Dictionary<string, string> OfCockroach { get; } =
+    internal static Dictionary<string, string> CockroachDefaults { get; } =
         new()
         {
             ["crdb_version"] = "CockroachDB CCL v25.4.0",
@@ -99,13 +99,13 @@ internal sealed class ScriptedParameters
     /// it.
     /// </summary>
     internal IEnumerable<(string Name, string Value)> Reported =>
-        (IsCockroach ? s_reported.Concat(s_reportedByCockroach) : s_reported)
+        (IsCockroach ? s_reported.Concat(s_cockroachLoginReports) : s_reported)
             .Where(_values.ContainsKey)
             .Select(name => (name, _values[name]));
 
     /// <summary>Those of them of whose changes it tells.</summary>
-    internal IEnumerable<(string Name, string Value)> Told =>
-        IsCockroach ? Reported.Where(item => s_toldByCockroach.Contains(item.Name)) : Reported;
+    internal IEnumerable<(string Name, string Value)> ReportedOnChange =>
+        IsCockroach ? Reported.Where(item => s_cockroachChangeReports.Contains(item.Name)) : Reported;
 
     /// <summary>Settings that the session has changed.</summary>
     internal IEnumerable<(string Name, string Value)> Changed =>

@@ -6,23 +6,23 @@ namespace Dcp.Tests.Simulation.Scripted;
 /// <summary>A scripted database's catalog of functions, views and tables that may change a session.</summary>
 internal sealed class ScriptedSchema
 {
-    /// <summary>Of a primary, as <see cref="HostFacts.Question"/> asks for it; 0: it does not tell.</summary>
+    /// <summary>Of a primary, as <see cref="HostInfo.TimelineSql"/> asks for it; 0: it does not tell.</summary>
     internal uint Timeline { get; set; }
 
     /// <summary>The host's position in the log of its cluster; null if it does not report one.</summary>
-    internal LogPosition? Log { get; set; }
+    internal WalPosition? Wal { get; set; }
 
     /// <summary>The number of answers with that position.</summary>
-    internal int Positions { get; set; }
+    internal int WalPollCount { get; set; }
 
     /// <summary>The addresses of a CockroachDB cluster's nodes.</summary>
     internal string[] Nodes { get; set; } = [];
 
     /// <summary>Number of <c>tick</c> queries.</summary>
-    internal int Ticks { get; set; }
+    internal int TickCount { get; set; }
 
-    /// <summary>Duration of the answer to the pooler's query.</summary>
-    internal TimeSpan ReadingTime { get; set; }
+    /// <summary>Duration of the response to the pooler's query.</summary>
+    internal TimeSpan LoadDuration { get; set; }
 
     private ScriptedFunction[] _functions = [];
     private int _version = 1;
@@ -39,17 +39,17 @@ internal sealed class ScriptedSchema
     }
 
     /// <summary>The number of queries for the rows of functions.</summary>
-    internal int Readings { get; private set; }
+    internal int LoadCount { get; private set; }
 
     /// <summary>The number of transactions that have written something else than the catalog.</summary>
     internal int Writes { get; set; }
 
     private string Snapshot => $"{_version + Writes}";
 
-    /// <summary>The rows that answer one of <see cref="SchemaQuestion"/>; null for other texts.</summary>
-    internal IEnumerable<string?[]>? Answer(string sql)
+    /// <summary>The rows that answer one of <see cref="CatalogQueries"/>; null for other texts.</summary>
+    internal IEnumerable<string?[]>? GetRows(string sql)
     {
-        if (sql == SchemaQuestion.Snapshot)
+        if (sql == CatalogQueries.SelectSnapshot)
             return
             [
                 [Snapshot],
@@ -60,7 +60,7 @@ internal sealed class ScriptedSchema
 
         if (
             sql.Contains(";EXECUTE ", StringComparison.Ordinal)
-            || sql.EndsWith(SchemaQuestion.Checksum, StringComparison.Ordinal)
+            || sql.EndsWith(CatalogQueries.SelectChecksum, StringComparison.Ordinal)
         )
             return
             [
@@ -70,7 +70,9 @@ internal sealed class ScriptedSchema
         var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
         if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
         {
-            var changed = sql.EndsWith(SchemaQuestion.News(_version), StringComparison.Ordinal) ? 0 : ids.Length;
+            var changed = sql.EndsWith(CatalogQueries.SelectChangeSummary(_version), StringComparison.Ordinal)
+                ? 0
+                : ids.Length;
             return
             [
                 ["n", $"{_version}", "scripted", "0", Snapshot],
@@ -78,7 +80,7 @@ internal sealed class ScriptedSchema
             ];
         }
 
-        if (sql.EndsWith(SchemaQuestion.BuiltIns, StringComparison.Ordinal))
+        if (sql.EndsWith(CatalogQueries.SelectBuiltIns, StringComparison.Ordinal))
             return [];
 
         if (sql.Contains("string_agg(id", StringComparison.Ordinal))
@@ -87,7 +89,7 @@ internal sealed class ScriptedSchema
                 ["f", ids.Length == 0 ? null : string.Join(' ', ids)],
             ];
 
-        Readings++;
+        LoadCount++;
         return _functions.Zip(ids, (one, id) =>
             (string?[])
                 [
@@ -95,7 +97,7 @@ internal sealed class ScriptedSchema
                     id,
                     one.Name,
                     "v",
-                    one.IsOfRow ? "r" : "",
+                    one.TakesRow ? "r" : "",
                     null,
                     one.Source is null ? "c" : "plpgsql",
                     one.Source,
@@ -109,10 +111,10 @@ internal sealed class ScriptedSchema
 
 /// <summary>A volatile function.</summary>
 /// <param name="Source">Its text in PL/pgSQL; null for a function in C.</param>
-/// <param name="IsOfRow">Its name is enough to call it.</param>
+/// <param name="TakesRow">Its name is enough to call it.</param>
 internal sealed record ScriptedFunction(
     string Name,
     string? Source = null,
     string? Extension = null,
-    bool IsOfRow = false
+    bool TakesRow = false
 );

@@ -59,7 +59,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     private string Column { get; init; } = "value";
 
     /// <summary>Number of parameters in a text: <c>$1</c> and so on.</summary>
-    internal static int ParametersOf(string sql)
+    internal static int CountParameters(string sql)
     {
         var count = 0;
         while (sql.Contains($"${count + 1}", StringComparison.Ordinal))
@@ -68,13 +68,13 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     }
 
     /// <summary>The text with the values of a Bind, which the pooler's own statements need in quotes.</summary>
-    internal static string Bound(string sql, in BindMessage bind)
+    internal static string SubstituteParameters(string sql, in BindMessage bind)
     {
         var (number, quotes) = (1, sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal));
         foreach (var parameter in bind.Parameters)
         {
             var value = Encoding.UTF8.GetString(parameter.Bytes);
-            sql = sql.Replace($"${number++}", quotes ? Quote.Text(value) : value, StringComparison.Ordinal);
+            sql = sql.Replace($"${number++}", quotes ? Quote.Literal(value) : value, StringComparison.Ordinal);
         }
 
         return sql;
@@ -100,7 +100,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
                 quoted = !quoted;
             if (i < sql.Length && (quoted || sql[i] != ';'))
                 continue;
-            var text = Comment().Replace(sql[start..i], "").Trim();
+            var text = CommentRegex().Replace(sql[start..i], "").Trim();
             if (text.Length > 0)
                 statements.Add(Parse(text));
             start = i + 1;
@@ -111,16 +111,16 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
 
     private static ScriptedStatement Parse(string text)
     {
-        if (SetConfig().Match(text) is { Success: true } match)
+        if (SetConfigRegex().Match(text) is { Success: true } match)
             return new(text, "set_config", [Literal(match, 1), Literal(match, 3)])
             {
                 Column = match.Groups[5].Success ? match.Groups[5].Value : "value",
             };
-        if (Set().Match(text) is { Success: true } set)
+        if (SetRegex().Match(text) is { Success: true } set)
             return new(text, "set", [set.Groups[1].Value, set.Groups[2].Value]);
-        if (State().IsMatch(text))
+        if (StateRegex().IsMatch(text))
             return new(text, "state", []);
-        if (Notify().Match(text) is { Success: true } notify)
+        if (NotifyRegex().Match(text) is { Success: true } notify)
             return new(text, "notify", [notify.Groups[1].Value, notify.Groups[2].Value]);
         var words = text.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return new(text, words[0].ToLowerInvariant(), [.. words.Skip(1).Select(word => word.Trim('"'))]);
@@ -136,18 +136,18 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         @"^select pg_catalog\.set_config\((E?)'((?:[^']|'')*)',(E?)'((?:[^']|'')*)',false\)(?: AS (\w+)| IS NULL)?$",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex SetConfig();
+    private static partial Regex SetConfigRegex();
 
     /// <summary>The pooler's query for a session's remaining state.</summary>
     [GeneratedRegex(@"^SELECT '[spltac]'")]
-    private static partial Regex State();
+    private static partial Regex StateRegex();
 
     [GeneratedRegex(@"/\*.*?\*/")]
-    private static partial Regex Comment();
+    private static partial Regex CommentRegex();
 
     [GeneratedRegex(@"^notify\s+""?(\w+)""?\s*(?:,\s*'([^']*)')?$", RegexOptions.IgnoreCase)]
-    private static partial Regex Notify();
+    private static partial Regex NotifyRegex();
 
     [GeneratedRegex(@"^set\s+([\w.]+)\s*(?:to|=)\s*'?([^']*)'?$", RegexOptions.IgnoreCase)]
-    private static partial Regex Set();
+    private static partial Regex SetRegex();
 }

@@ -3,21 +3,21 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Threads;
 
 /// <summary>One client of a <see cref="StressRun"/>. On the reactor outside.</summary>
-internal sealed class StressClient(World world, int number, int seed, StressCounts counts, Func<bool> isOver)
+internal sealed class StressClient(World world, int number, int seed, StressCounts counts, Func<bool> isFinished)
 {
     /// <summary>Time after which a missing answer counts as lost: every limit of the pooler is far shorter.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly System.Random _random = new(seed);
     private SimClient _client = null!;
-    private int _tokens;
+    private int _tokenCount;
 
     internal async Task RunAsync()
     {
         try
         {
-            while (!isOver())
-                await LiveAsync();
+            while (!isFinished())
+                await RunSessionAsync();
         }
         catch
         {
@@ -26,40 +26,40 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
         }
     }
 
-    private async Task LiveAsync()
+    private async Task RunSessionAsync()
     {
         _client = (await world.ConnectAsync())!;
-        _client.Patience = s_patience;
+        _client.ResponseTimeout = s_timeout;
         counts.Connects++;
         _client.LogIn("alice", "app", World.Password);
-        if (!await _client.LoggedInAsync())
+        if (!await _client.WaitForLoginAsync())
         {
-            Assert.True(_client.IsClosed, Lost("a login"));
-            await _client.PassAsync(TimeSpan.FromMilliseconds(_random.Next(20)));
+            Assert.True(_client.IsClosed, DescribeLostResponse("a login"));
+            await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(20)));
             return;
         }
 
-        for (var n = _random.Next(1, 60); n > 0 && !isOver(); n--)
+        for (var n = _random.Next(1, 60); n > 0 && !isFinished(); n--)
         {
-            if (!await AskAsync())
+            if (!await QueryAsync())
             {
-                counts.Cut++;
+                counts.Dropped++;
                 return;
             }
         }
 
         if (_random.Next(3) == 0)
-            _client.Vanish();
+            _client.Abort();
         else
-            _client.Leave();
+            _client.Terminate();
     }
 
     /// <summary>False: this connection is over.</summary>
-    private async Task<bool> AskAsync()
+    private async Task<bool> QueryAsync()
     {
-        var token = $"{number}-{++_tokens}";
+        var token = $"{number}-{++_tokenCount}";
         var isSlow = _random.Next(8) == 0;
-        _client.Query(isSlow ? $"sleep {_random.Next(5)} {token}" : $"echo {token}");
+        _client.SendQuery(isSlow ? $"sleep {_random.Next(5)} {token}" : $"echo {token}");
         switch (_random.Next(8))
         {
             case < 4:
@@ -67,21 +67,21 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
                 break;
             case 4 when _random.Next(10) == 0:
                 // Gone, while it waits or while its query runs.
-                _client.Vanish();
+                _client.Abort();
                 return false;
         }
 
-        if (await _client.AnswerAsync() is not { } answer)
+        if (await _client.ReadResponseAsync() is not { } response)
         {
-            Assert.True(_client.IsClosed, Lost(token));
+            Assert.True(_client.IsClosed, DescribeLostResponse(token));
             return false;
         }
 
-        counts.Answers++;
-        if (answer.SqlState == SqlState.QueryCanceled)
+        counts.Responses++;
+        if (response.SqlState == SqlState.QueryCanceled)
             counts.Cancelled++;
-        else if (answer.Error is null)
-            Assert.Equal(isSlow ? "slept" : token, answer.Row);
+        else if (response.Error is null)
+            Assert.Equal(isSlow ? "slept" : token, response.Row);
         return true;
     }
 
@@ -89,7 +89,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
     private async Task CancelAsync()
     {
         if (_random.Next(2) == 0)
-            await _client.PassAsync(TimeSpan.FromMilliseconds(_random.Next(3)));
+            await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(3)));
         if (await world.ConnectAsync() is not { } canceller)
             return;
         counts.Cancels++;
@@ -98,5 +98,6 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
         );
     }
 
-    private string Lost(string what) => $"client {number} got no answer to {what}; after {counts}";
+    private string DescribeLostResponse(string description) =>
+        $"client {number} got no answer to {description}; after {counts}";
 }

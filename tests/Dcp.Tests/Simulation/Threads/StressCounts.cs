@@ -3,7 +3,7 @@ namespace Dcp.Tests.Simulation.Threads;
 /// <summary>Number of operations of a <see cref="StressRun"/>'s clients. On the reactor outside.</summary>
 internal sealed class StressCounts
 {
-    internal long Answers { get; set; }
+    internal long Responses { get; set; }
 
     internal long Cancels { get; set; }
 
@@ -13,7 +13,7 @@ internal sealed class StressCounts
     internal long Connects { get; set; }
 
     /// <summary>Connections that ended by a time limit, or with their server.</summary>
-    internal long Cut { get; set; }
+    internal long Dropped { get; set; }
 
     internal long Kills { get; set; }
 
@@ -21,5 +21,5 @@ internal sealed class StressCounts
     internal bool HasFailed { get; set; }
 
     public override string ToString() =>
-        $"{Answers} answers, {Cancels} cancel requests of which {Cancelled} took effect, {Connects} connects, {Cut} connections cut, {Kills} servers killed";
+        $"{Responses} answers, {Cancels} cancel requests of which {Cancelled} took effect, {Connects} connects, {Dropped} connections cut, {Kills} servers killed";
 }

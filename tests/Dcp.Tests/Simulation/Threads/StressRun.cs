@@ -4,7 +4,7 @@ namespace Dcp.Tests.Simulation.Threads;
 
 /// <summary>
 /// Clients on four event loops with threads of their own wait for two servers, cancel, run out of time, disconnect and
-/// connect again, while servers die. Each client must get an answer to whatever it asks, and in the end the pools must
+/// connect again, while servers die. Each client must get a response to whatever it asks, and in the end the pools must
 /// have counted right.
 /// </summary>
 internal sealed class StressRun(int seed, TimeSpan length)
@@ -21,14 +21,14 @@ internal sealed class StressRun(int seed, TimeSpan length)
         log_disconnections = 0
         """;
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly System.Random _random = new(seed);
     private readonly StressCounts _counts = new();
-    private bool _isOver;
+    private bool _isFinished;
 
     /// <summary>Summary of the clients' operations, for the test's output.</summary>
-    internal string Story => $"seed {seed}, {length.TotalMinutes:0.0} minutes: {_counts}";
+    internal string Trace => $"seed {seed}, {length.TotalMinutes:0.0} minutes: {_counts}";
 
     internal async Task RunAsync()
     {
@@ -37,32 +37,32 @@ internal sealed class StressRun(int seed, TimeSpan length)
         );
         var clients = Enumerable
             .Range(0, Clients)
-            .Select(number => new StressClient(world, number, _random.Next(), _counts, () => _isOver))
-            .Select(client => world.OutsideAsync(client.RunAsync))
+            .Select(number => new StressClient(world, number, _random.Next(), _counts, () => _isFinished))
+            .Select(client => world.RunOutsideAsync(client.RunAsync))
             .ToArray();
-        var trouble = world.OutsideAsync(() => DisturbAsync(world));
-        await Task.WhenAll([trouble, .. clients]);
+        var faultInjection = world.RunOutsideAsync(() => InjectFaultsAsync(world));
+        await Task.WhenAll([faultInjection, .. clients]);
         await AssertCleanAsync(world);
     }
 
     /// <summary>On the reactor outside: kills servers, and hides the database for a moment.</summary>
-    private async Task DisturbAsync(World world)
+    private async Task InjectFaultsAsync(World world)
     {
         var clock = world.Network.Clock;
-        var began = clock.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         var database = world.Database;
-        while (clock.GetElapsedTime(began) < length && !_counts.HasFailed)
+        while (clock.GetElapsedTime(startedAt) < length && !_counts.HasFailed)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(1, 20)), clock);
             switch (_random.Next(12))
             {
                 case 0:
-                    database.Stop(Goodbye());
+                    database.Stop(ShutdownError());
                     await Task.Delay(TimeSpan.FromMilliseconds(_random.Next(50)), clock);
                     database.Start();
                     break;
                 case < 6 when database.Backends.Count > 0:
-                    database.Backends[_random.Next(database.Backends.Count)].Kill(Goodbye());
+                    database.Backends[_random.Next(database.Backends.Count)].Kill(ShutdownError());
                     _counts.Kills++;
                     break;
                 case 6:
@@ -71,47 +71,51 @@ internal sealed class StressRun(int seed, TimeSpan length)
                     break;
                 case 7:
                     foreach (var pool in world.Pools.All)
-                        pool.Leave(pool.Set.TargetsOf(pool.Database).Members[0], "by chance", cut: true);
+                        pool.DrainTarget(pool.Set.GetTargets(pool.Database).Members[0], "by chance", abort: true);
                     break;
             }
         }
 
-        _isOver = true;
+        _isFinished = true;
     }
 
-    private ErrorFields? Goodbye() =>
+    private ErrorFields? ShutdownError() =>
         _random.Next(2) == 0 ? null : ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection");
 
     /// <summary>All clients have left: nothing may be taken or on its way any more.</summary>
     private static async Task AssertCleanAsync(World world)
     {
         var pool = Assert.Single(world.Pools.All);
-        await UntilAsync(world, () => world.Pooler.Host.Clients == 0 && pool.Snapshot() is { InUse: 0, Login: 0 });
-        Assert.Equal((0, 0), (world.Pooler.Host.Clients, pool.Clients));
+        await WaitUntilAsync(world, () =>
+            world.Pooler.Host.ClientCount == 0 && pool.Snapshot() is { InUse: 0, Login: 0 }
+        );
+        Assert.Equal((0, 0), (world.Pooler.Host.ClientCount, pool.ClientCount));
         var now = pool.Snapshot();
         Assert.Equal((0, 0, 0), (now.Waiting, now.InUse, now.Login));
         Assert.InRange(now.Servers.Count, 0, 2);
         // A server may reach its lifetime between the two readings.
         var (open, taken) = (0, 0);
-        await UntilAsync(world, () => (open = pool.Snapshot().Servers.Count) == (taken = pool.Database.Budget.Taken));
+        await WaitUntilAsync(world, () =>
+            (open = pool.Snapshot().Servers.Count) == (taken = pool.Database.ServerLimit.Count)
+        );
         Assert.Equal(open, taken);
 
         pool.CloseAll("the test is over");
-        await UntilAsync(world, () => world.Network.Reactors.All(reactor => reactor.Connections == 0));
+        await WaitUntilAsync(world, () => world.Network.Reactors.All(reactor => reactor.ConnectionCount == 0));
         Assert.Empty(pool.Snapshot().Servers);
-        Assert.Equal((0, 0), (pool.Database.Budget.Taken, pool.User.Budget.Taken));
-        Assert.Equal(0, world.Network.Reactors.Sum(reactor => reactor.Connections));
-        Assert.Equal(0, world.Network.Reactors.Sum(reactor => reactor.Blocks.Rented));
+        Assert.Equal((0, 0), (pool.Database.ServerLimit.Count, pool.User.ServerLimit.Count));
+        Assert.Equal(0, world.Network.Reactors.Sum(reactor => reactor.ConnectionCount));
+        Assert.Equal(0, world.Network.Reactors.Sum(reactor => reactor.Blocks.RentedCount));
         Assert.DoesNotContain(world.Log.Lines, line => line.Contains("internal error", StringComparison.Ordinal));
-        world.Database.AssertSound();
+        world.Database.ThrowIfFaulted();
     }
 
     /// <summary>Gives the pooler time; whether it was enough the caller asserts.</summary>
-    private static async Task UntilAsync(World world, Func<bool> isDone)
+    private static async Task WaitUntilAsync(World world, Func<bool> isDone)
     {
         var clock = world.Network.Clock;
-        var began = clock.GetTimestamp();
-        while (!isDone() && clock.GetElapsedTime(began) < s_limit)
+        var startedAt = clock.GetTimestamp();
+        while (!isDone() && clock.GetElapsedTime(startedAt) < s_timeout)
             await Task.Delay(TimeSpan.FromMilliseconds(5), clock);
     }
 }

@@ -15,13 +15,13 @@ public sealed class StressTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "Slow")]
     public Task No_client_is_lost_between_event_loops_in_a_long_run() =>
-        RunAsync(Environment.TickCount, TimeSpan.FromSeconds(RandomTests.Setting("DCP_STRESS_SECONDS", 60)));
+        RunAsync(Environment.TickCount, TimeSpan.FromSeconds(RandomTests.ReadIntVariable("DCP_STRESS_SECONDS", 60)));
 
     private async Task RunAsync(int seed, TimeSpan length)
     {
         StressRun run = new(seed, length);
         var failure = await Record.ExceptionAsync(run.RunAsync);
-        Assert.True(failure is null, $"{run.Story}: {failure}");
-        output.WriteLine(run.Story);
+        Assert.True(failure is null, $"{run.Trace}: {failure}");
+        output.WriteLine(run.Trace);
     }
 }

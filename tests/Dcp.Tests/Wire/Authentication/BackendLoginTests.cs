@@ -146,7 +146,7 @@ public sealed class BackendLoginTests
     }
 
     [Fact]
-    public void A_server_that_skips_its_own_proof_is_refused()
+    public void A_server_that_skips_its_own_proof_is_rejected()
     {
         BackendLogin login = new(s_plain);
         Receive(login, output => BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256));
@@ -191,7 +191,7 @@ public sealed class BackendLoginTests
         LoginStep expected = LoginStep.Continue
     )
     {
-        var message = Written.Bytes(write);
+        var message = WireBytes.From(write);
         var step = login.Receive(message[0], message.AsSpan(5), new ArrayBufferWriter<byte>());
         Assert.Equal(expected, step);
         return step;

@@ -18,33 +18,33 @@ public sealed class FrontendLoginTests
 
     [Theory]
     [MemberData(nameof(Combinations))]
-    public void Method_and_secret(LoginMethod method, string kind)
+    public void Each_method_works_with_the_secrets_that_support_it(LoginMethod method, string kind)
     {
         // Only SCRAM cannot work from an md5 hash.
         var possible = method != LoginMethod.ScramSha256 || kind != "md5";
-        FrontendLogin login = new(method, User, Secret(kind), Dialogue.Options);
+        FrontendLogin login = new(method, User, Secret(kind), LoginHarness.Options);
         BackendLogin client = new(ServerCredentials.FromPassword(User, Password));
-        var (clientStep, serverStep) = Dialogue.Play(login, client);
+        var (clientStep, serverStep) = LoginHarness.Run(login, client);
         Assert.Equal(possible ? LoginStep.Done : LoginStep.Failed, serverStep);
         Assert.Equal(serverStep, clientStep);
         Assert.Equal(possible && kind == "scram", login.Keys is not null);
         Assert.Equal(method == LoginMethod.Md5 && kind == "scram" ? LoginMethod.ScramSha256 : method, login.Method);
 
-        FrontendLogin refused = new(method, User, Secret(kind), Dialogue.Options);
+        FrontendLogin rejected = new(method, User, Secret(kind), LoginHarness.Options);
         Assert.Equal(
             (LoginStep.Failed, LoginStep.Failed),
-            Dialogue.Play(refused, new(ServerCredentials.FromPassword(User, "wrong")))
+            LoginHarness.Run(rejected, new(ServerCredentials.FromPassword(User, "wrong")))
         );
-        Assert.Equal(SqlState.InvalidPassword, refused.Failure!.SqlState);
-        Assert.Null(refused.Keys);
+        Assert.Equal(SqlState.InvalidPassword, rejected.Failure!.SqlState);
+        Assert.Null(rejected.Keys);
     }
 
     /// <summary>Without this message, a user would keep trying other passwords.</summary>
     [Fact]
-    public void The_log_says_that_SCRAM_cannot_use_an_md5_hash()
+    public void The_log_reports_that_SCRAM_cannot_use_an_md5_hash()
     {
-        FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("md5"), Dialogue.Options);
-        Dialogue.Play(login, new(ServerCredentials.FromPassword(User, Password)));
+        FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("md5"), LoginHarness.Options);
+        LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password)));
 
         Assert.Contains("MD5 hash, which SCRAM cannot use", login.Failure!.Reason, StringComparison.Ordinal);
     }
@@ -57,9 +57,9 @@ public sealed class FrontendLoginTests
     {
         foreach (var secret in new[] { UserSecret.UnknownUser, UserSecret.NoPassword, Secret("plain") })
         {
-            FrontendLogin login = new(method, User, secret, Dialogue.Options);
+            FrontendLogin login = new(method, User, secret, LoginHarness.Options);
             BackendLogin client = new(ServerCredentials.FromPassword(User, "wrong"));
-            Assert.Equal((LoginStep.Failed, LoginStep.Failed), Dialogue.Play(login, client));
+            Assert.Equal((LoginStep.Failed, LoginStep.Failed), LoginHarness.Run(login, client));
             Assert.Equal(
                 new LoginFailure(message, SqlState.InvalidPassword) { Reason = "password does not match" },
                 login.Failure
@@ -69,9 +69,9 @@ public sealed class FrontendLoginTests
     }
 
     [Fact]
-    public void An_empty_password_is_refused()
+    public void An_empty_password_is_rejected()
     {
-        FrontendLogin login = new(LoginMethod.Plain, User, UserSecret.Parse(""), Dialogue.Options);
+        FrontendLogin login = new(LoginMethod.Plain, User, UserSecret.Parse(""), LoginHarness.Options);
         login.Begin(new ArrayBufferWriter<byte>());
         Assert.Equal(LoginStep.Failed, login.Receive((byte)'p', "\0"u8, new ArrayBufferWriter<byte>()));
         Assert.Equal(SqlState.InvalidPassword, login.Failure!.SqlState);
@@ -83,9 +83,9 @@ public sealed class FrontendLoginTests
         ArrayBufferWriter<byte> output = new();
         Assert.Equal(
             LoginStep.Done,
-            new FrontendLogin(LoginMethod.Trust, User, UserSecret.NoPassword, Dialogue.Options).Begin(output)
+            new FrontendLogin(LoginMethod.Trust, User, UserSecret.NoPassword, LoginHarness.Options).Begin(output)
         );
-        FrontendLogin unknown = new(LoginMethod.Trust, User, UserSecret.UnknownUser, Dialogue.Options);
+        FrontendLogin unknown = new(LoginMethod.Trust, User, UserSecret.UnknownUser, LoginHarness.Options);
         Assert.Equal(LoginStep.Failed, unknown.Begin(output));
         Assert.Equal("\"trust\" authentication failed", unknown.Failure!.Message);
         Assert.Equal(0, output.WrittenCount);
@@ -94,12 +94,12 @@ public sealed class FrontendLoginTests
     [Fact]
     public void Keys_of_a_scram_login_log_in_to_the_server_with_the_same_secret()
     {
-        FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("scram"), Dialogue.Options);
-        Dialogue.Play(login, new(ServerCredentials.FromPassword(User, Password)));
-        BackendLogin onward = new(new ServerCredentials(User, Secret("scram"), login.Keys));
+        FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("scram"), LoginHarness.Options);
+        LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password)));
+        BackendLogin serverLogin = new(new ServerCredentials(User, Secret("scram"), login.Keys));
         Assert.Equal(
             (LoginStep.Done, LoginStep.Done),
-            Dialogue.Play(new(LoginMethod.ScramSha256, User, Secret("scram"), Dialogue.Options), onward)
+            LoginHarness.Run(new(LoginMethod.ScramSha256, User, Secret("scram"), LoginHarness.Options), serverLogin)
         );
     }
 
@@ -113,7 +113,7 @@ public sealed class FrontendLoginTests
             FrontendLogin login = new(LoginMethod.ScramSha256, User, Secret("plain"), options);
             Assert.Equal(
                 (LoginStep.Done, LoginStep.Done),
-                Dialogue.Play(login, new(ServerCredentials.FromPassword(User, Password), clientCache))
+                LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password), clientCache))
             );
         }
         Assert.Equal(1, options.Cache.Derivations);
@@ -121,13 +121,13 @@ public sealed class FrontendLoginTests
     }
 
     [Fact]
-    public void It_says_beforehand_when_it_will_derive()
+    public void A_login_reports_in_advance_whether_it_will_derive_keys()
     {
         FrontendLoginOptions options = new() { Iterations = 10 };
         FrontendLogin first = new(LoginMethod.ScramSha256, User, Secret("plain"), options);
         first.Begin(new ArrayBufferWriter<byte>());
         Assert.True(first.WillDerive);
-        Dialogue.Play(
+        LoginHarness.Run(
             new(LoginMethod.ScramSha256, User, Secret("plain"), options),
             new(ServerCredentials.FromPassword(User, Password))
         );
@@ -145,7 +145,7 @@ public sealed class FrontendLoginTests
             LoginMethod.ScramSha256,
             User,
             Secret("scram"),
-            Dialogue.Options,
+            LoginHarness.Options,
             ChannelBinding.TlsServerEndPoint(hash)
         );
         BackendLogin client = new(
@@ -153,7 +153,7 @@ public sealed class FrontendLoginTests
             null,
             ChannelBinding.TlsServerEndPoint(hash)
         );
-        Assert.Equal((LoginStep.Done, LoginStep.Done), Dialogue.Play(login, client));
+        Assert.Equal((LoginStep.Done, LoginStep.Done), LoginHarness.Run(login, client));
         BackendLogin unbound = new(
             ServerCredentials.FromPassword(User, Password),
             null,
@@ -161,7 +161,7 @@ public sealed class FrontendLoginTests
         );
         Assert.Equal(
             (LoginStep.Done, LoginStep.Done),
-            Dialogue.Play(new(LoginMethod.ScramSha256, User, Secret("scram"), Dialogue.Options), unbound)
+            LoginHarness.Run(new(LoginMethod.ScramSha256, User, Secret("scram"), LoginHarness.Options), unbound)
         );
         BackendLogin elsewhere = new(
             ServerCredentials.FromPassword(User, Password),
@@ -170,13 +170,13 @@ public sealed class FrontendLoginTests
         );
         Assert.Equal(
             LoginStep.Failed,
-            Dialogue
-                .Play(
+            LoginHarness
+                .Run(
                     new(
                         LoginMethod.ScramSha256,
                         User,
                         Secret("scram"),
-                        Dialogue.Options,
+                        LoginHarness.Options,
                         ChannelBinding.TlsServerEndPoint(hash)
                     ),
                     elsewhere
@@ -201,7 +201,7 @@ public sealed class FrontendLoginTests
             }
         )
         {
-            FrontendLogin login = new(method, User, Secret("plain"), Dialogue.Options);
+            FrontendLogin login = new(method, User, Secret("plain"), LoginHarness.Options);
             login.Begin(new ArrayBufferWriter<byte>());
             ArrayBufferWriter<byte> output = new();
             Assert.Equal(LoginStep.Failed, login.Receive((byte)type, Encoding.Latin1.GetBytes(body), output));

@@ -6,12 +6,12 @@ namespace Dcp.Tests.Wire.Authentication;
 public sealed class Md5PasswordTests
 {
     [Fact]
-    public void Hash_and_answer()
+    public void The_hash_and_the_response_are_correct()
     {
         var hash = Md5Password.Hash("anna", "geheim");
         Assert.Equal("md55b0f5af9a5c7e2be1729ab64705060df", hash);
         Assert.True(Md5Password.IsHash(hash));
-        Assert.Equal("md599f502dc8fccda5e35df388a5e876586", Md5Password.Respond(hash, [1, 2, 3, 4]));
+        Assert.Equal("md599f502dc8fccda5e35df388a5e876586", Md5Password.ComputeResponse(hash, [1, 2, 3, 4]));
         Assert.True(Md5Password.Verify(hash, [1, 2, 3, 4], "md599f502dc8fccda5e35df388a5e876586"u8));
         Assert.False(Md5Password.Verify(hash, [1, 2, 3, 5], "md599f502dc8fccda5e35df388a5e876586"u8));
         Assert.False(Md5Password.Verify(hash, [1, 2, 3, 4], "md5"u8));

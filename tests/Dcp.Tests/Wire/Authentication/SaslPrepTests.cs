@@ -30,7 +30,7 @@ public sealed class SaslPrepTests
     [InlineData("\u00E9\u0007")]
     [InlineData("\uE000")]
     [InlineData("\U0001F600")]
-    public void Passwords_that_SASLprep_refuses_are_used_unchanged(string password)
+    public void Passwords_that_SASLprep_rejects_are_used_unchanged(string password)
     {
         var raw = Encoding.UTF8.GetBytes(password);
         Assert.False(SaslPrep.TryPrepare(raw, out var prepared));

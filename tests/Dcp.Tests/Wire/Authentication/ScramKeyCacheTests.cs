@@ -33,15 +33,15 @@ public sealed class ScramKeyCacheTests
     }
 
     [Fact]
-    public void Wrong_guesses_take_no_place()
+    public void Wrong_passwords_are_not_cached()
     {
         ScramKeyCache cache = new(2);
         var verifier = ScramVerifier.Create("right"u8, 1);
         for (var i = 0; i < 10; i++)
-            Assert.Null(cache.Check([(byte)i], verifier));
+            Assert.Null(cache.Verify([(byte)i], verifier));
         Assert.Equal(0, cache.Count);
-        var keys = cache.Check("right"u8, verifier);
-        Assert.Same(keys, cache.Check("right"u8, verifier));
+        var keys = cache.Verify("right"u8, verifier);
+        Assert.Same(keys, cache.Verify("right"u8, verifier));
         Assert.Equal(11, cache.Derivations);
     }
 

@@ -23,7 +23,7 @@ public sealed class ScramTests
     public void The_client_makes_the_messages_of_rfc_7677()
     {
         ScramClient client = new(ClientNonce, "user", "pencil"u8);
-        Assert.Equal($"n,,n=user,r={ClientNonce}", Text(client.First()));
+        Assert.Equal($"n,,n=user,r={ClientNonce}", Text(client.CreateFirstMessage()));
         Assert.True(client.TryContinue(Bytes(ServerFirst), out var final));
         Assert.Equal(ClientFinal, Text(final));
         Assert.True(client.TryFinish(Bytes(ServerFinal)));
@@ -38,7 +38,7 @@ public sealed class ScramTests
         ScramServer server = new(ScramVerifier.FromKeys(keys, salt, 4096), false, null, ServerNonce);
         Assert.True(server.TryBegin("SCRAM-SHA-256"u8, Bytes($"n,,n=user,r={ClientNonce}"), out var first));
         Assert.Equal(ServerFirst, Text(first));
-        Assert.Equal(ScramVerdict.Accepted, server.Finish(Bytes(ClientFinal), out var final));
+        Assert.Equal(ScramResult.Accepted, server.Finish(Bytes(ClientFinal), out var final));
         Assert.Equal(ServerFinal, Text(final));
         Assert.Equal(keys.ClientKey, server.Keys!.ClientKey);
     }
@@ -65,11 +65,11 @@ public sealed class ScramTests
                     ChannelBinding[] bindings = [ChannelBinding.None, ChannelBinding.NotOffered, s_bound];
                     var binding = bindings[flag];
                     var verifier = ScramVerifier.Create(right, 10);
-                    Assert.Equal(ScramVerdict.Accepted, Exchange(new(verifier, binding), new(right, null, binding)));
+                    Assert.Equal(ScramResult.Accepted, Exchange(new(verifier, binding), new(right, null, binding)));
                     var same = SaslPrep.Prepare(password).AsSpan().SequenceEqual(SaslPrep.Prepare(other));
                     ScramClient wrong = new(Encoding.UTF8.GetBytes(other), null, binding);
                     var verdict = Exchange(new(verifier, binding), wrong);
-                    Assert.Equal(same ? ScramVerdict.Accepted : ScramVerdict.WrongPassword, verdict);
+                    Assert.Equal(same ? ScramResult.Accepted : ScramResult.WrongPassword, verdict);
                 },
                 iter: 300
             );
@@ -79,22 +79,24 @@ public sealed class ScramTests
     {
         var verifier = ScramVerifier.Create("geheim"u8, 10);
         ScramServer first = new(verifier);
-        Assert.Equal(ScramVerdict.Accepted, Exchange(first, new("geheim"u8, null)));
-        Assert.Equal(ScramVerdict.Accepted, Exchange(new(verifier), new ScramClient(first.Keys!)));
+        Assert.Equal(ScramResult.Accepted, Exchange(first, new("geheim"u8, null)));
+        Assert.Equal(ScramResult.Accepted, Exchange(new(verifier), new ScramClient(first.Keys!)));
     }
 
     [Fact]
     public void A_mock_exchange_looks_real_and_ends_as_a_wrong_password()
     {
         ScramSalts salts = new(new byte[32]);
-        var mock = ScramServer.Mock(salts, "nobody", 4096);
+        var mock = ScramServer.CreateMock(salts, "nobody", 4096);
         Assert.True(mock.TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var one));
-        Assert.True(ScramServer.Mock(salts, "nobody", 4096).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var two));
+        Assert.True(
+            ScramServer.CreateMock(salts, "nobody", 4096).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var two)
+        );
         Assert.True(
             new ScramServer(
                 UserSecret
                     .Plain("x")
-                    .VerifierFor(
+                    .GetVerifier(
                         "nobody",
                         new()
                         {
@@ -107,8 +109,11 @@ public sealed class ScramTests
         );
         Assert.Equal(Salt(one), Salt(two));
         Assert.Equal(Salt(one), Salt(real));
-        Assert.Equal(ScramVerdict.WrongPassword, Exchange(ScramServer.Mock(salts, "nobody", 10), new("x"u8, null)));
-        Assert.NotEqual(salts.For("a"), salts.For("b"));
+        Assert.Equal(
+            ScramResult.WrongPassword,
+            Exchange(ScramServer.CreateMock(salts, "nobody", 10), new("x"u8, null))
+        );
+        Assert.NotEqual(salts.GetSalt("a"), salts.GetSalt("b"));
     }
 
     [Theory]
@@ -126,16 +131,16 @@ public sealed class ScramTests
     [InlineData("n")]
     [InlineData("")]
     [InlineData("n,,n=\0,r=abc")]
-    public void A_bad_first_message_is_a_value(string message)
+    public void A_bad_first_message_is_an_error_result(string message)
     {
         ScramServer server = new(ScramVerifier.Create("x"u8, 10));
         Assert.False(server.TryBegin("SCRAM-SHA-256"u8, Bytes(message), out _));
         Assert.NotNull(server.Error);
-        Assert.Equal(ScramVerdict.Malformed, server.Finish(Bytes("c=biws,r=abc,p="), out _));
+        Assert.Equal(ScramResult.Malformed, server.Finish(Bytes("c=biws,r=abc,p="), out _));
     }
 
     [Fact]
-    public void Channel_binding_cannot_be_talked_away()
+    public void Channel_binding_cannot_be_downgraded()
     {
         var verifier = ScramVerifier.Create("x"u8, 10);
         Assert.False(new ScramServer(verifier, s_bound).TryBegin("SCRAM-SHA-256"u8, "y,,n=,r=abc"u8, out _));
@@ -145,7 +150,7 @@ public sealed class ScramTests
         );
         Assert.True(new ScramServer(verifier, s_bound).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out _));
         ScramClient elsewhere = new("x"u8, null, ChannelBinding.TlsServerEndPoint(new byte[32]));
-        Assert.Equal(ScramVerdict.Malformed, Exchange(new(verifier, s_bound), elsewhere));
+        Assert.Equal(ScramResult.Malformed, Exchange(new(verifier, s_bound), elsewhere));
     }
 
     [Theory]
@@ -166,10 +171,10 @@ public sealed class ScramTests
     [InlineData("r=abc,s=QSXCR+Q6sek8bf92,i=10")]
     [InlineData("e=other-error")]
     [InlineData("")]
-    public void A_bad_server_first_message_is_a_value(string message)
+    public void A_bad_server_first_message_is_an_error_result(string message)
     {
         ScramClient client = new("abc", "", "x"u8);
-        client.First();
+        client.CreateFirstMessage();
         Assert.False(client.TryContinue(Bytes(message.Replace("%N", "abcdef", StringComparison.Ordinal)), out _));
         Assert.NotNull(client.Error);
         Assert.False(client.TryFinish(Bytes(ServerFinal)));
@@ -182,10 +187,10 @@ public sealed class ScramTests
     [InlineData("v=")]
     [InlineData("e=invalid-proof")]
     [InlineData("")]
-    public void A_server_that_cannot_prove_itself_is_refused(string message)
+    public void A_server_that_cannot_prove_itself_is_rejected(string message)
     {
         ScramClient client = new(ClientNonce, "user", "pencil"u8);
-        client.First();
+        client.CreateFirstMessage();
         Assert.True(client.TryContinue(Bytes(ServerFirst), out _));
         Assert.False(client.TryFinish(Bytes(message)));
         Assert.False(client.IsDone);
@@ -200,15 +205,15 @@ public sealed class ScramTests
         Gen.Select(Gen.Int[0, ClientFinal.Length - 1], Gen.Byte)
             .Seeded()
             .Sample(
-                (at, value) =>
+                (position, value) =>
                 {
                     var changed = Bytes(ClientFinal);
-                    if (changed[at] == value)
+                    if (changed[position] == value)
                         return;
-                    changed[at] = value;
+                    changed[position] = value;
                     ScramServer server = new(verifier, false, null, ServerNonce);
                     Assert.True(server.TryBegin("SCRAM-SHA-256"u8, Bytes($"n,,n=user,r={ClientNonce}"), out _));
-                    Assert.NotEqual(ScramVerdict.Accepted, server.Finish(changed, out var final));
+                    Assert.NotEqual(ScramResult.Accepted, server.Finish(changed, out var final));
                     Assert.Empty(final);
                     Assert.Null(server.Keys);
                 },
@@ -235,13 +240,13 @@ public sealed class ScramTests
         Assert.Equal(SecretKind.Scram, UserSecret.Parse($"SCRAM-SHA-256$4096:c2FsdA==${key}:{key}").Kind);
     }
 
-    private static ScramVerdict Exchange(ScramServer server, ScramClient client)
+    private static ScramResult Exchange(ScramServer server, ScramClient client)
     {
-        if (!server.TryBegin(Bytes(client.Mechanism), client.First(), out var serverFirst))
-            return ScramVerdict.Malformed;
+        if (!server.TryBegin(Bytes(client.Mechanism), client.CreateFirstMessage(), out var serverFirst))
+            return ScramResult.Malformed;
         Assert.True(client.TryContinue(serverFirst, out var clientFinal), client.Error);
         var verdict = server.Finish(clientFinal, out var serverFinal);
-        if (verdict == ScramVerdict.Accepted)
+        if (verdict == ScramResult.Accepted)
             Assert.True(client.TryFinish(serverFinal), client.Error);
         return verdict;
     }

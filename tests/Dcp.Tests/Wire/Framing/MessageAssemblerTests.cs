@@ -14,7 +14,7 @@ public sealed class MessageAssemblerTests
                 {
                     CountingPool pool = new();
                     using MessageAssembler assembler = new(300, pool);
-                    List<(byte Type, byte[] Body)> seen = [];
+                    List<(byte Type, byte[] Body)> actual = [];
                     foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
@@ -24,14 +24,14 @@ public sealed class MessageAssemblerTests
                             result = assembler.Next(rest, out var consumed, out var type, out var body);
                             rest = rest[consumed..];
                             if (result == AssembleResult.Message)
-                                seen.Add((type, body.ToArray()));
-                            if (result == AssembleResult.Message && seen.Count % 2 == 0)
+                                actual.Add((type, body.ToArray()));
+                            if (result == AssembleResult.Message && actual.Count % 2 == 0)
                                 assembler.Reset();
                         } while (result == AssembleResult.Message);
                         Assert.True(rest.IsEmpty);
                     }
                     assembler.Reset();
-                    return pool.Rented == 0 && Streams.Same(messages, seen);
+                    return pool.Rented == 0 && Streams.Same(messages, actual);
                 }
             );
 
@@ -80,10 +80,10 @@ public sealed class MessageAssemblerTests
                 (packets, cuts) =>
                 {
                     CountingPool pool = new();
-                    using MessageAssembler assembler = new(MessageAssembler.LargestStartupLength, pool);
+                    using MessageAssembler assembler = new(MessageAssembler.MaxStartupLength, pool);
                     // A packet is a message without its type byte.
                     byte[] stream = [.. packets.SelectMany(packet => Streams.Bytes([(0, packet)])[1..])];
-                    List<byte[]> seen = [];
+                    List<byte[]> actual = [];
                     foreach (var chunk in Streams.Cut(stream, cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
@@ -92,13 +92,13 @@ public sealed class MessageAssemblerTests
                             var result = assembler.NextStartup(rest, out var consumed, out var body);
                             rest = rest[consumed..];
                             if (result == AssembleResult.Message)
-                                seen.Add(body.ToArray());
+                                actual.Add(body.ToArray());
                         }
                     }
                     assembler.Reset();
                     return pool.Rented == 0
-                        && packets.Length == seen.Count
-                        && packets.Zip(seen).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
+                        && packets.Length == actual.Count
+                        && packets.Zip(actual).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
                 }
             );
 

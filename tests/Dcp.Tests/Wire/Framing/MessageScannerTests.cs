@@ -14,13 +14,13 @@ public sealed class MessageScannerTests
             .Sample(
                 (messages, cuts) =>
                 {
-                    MessageScanner scanner = new(MessageScanner.LargestLength);
-                    List<(byte Type, byte[] Body)> seen = [];
+                    MessageScanner scanner = new(MessageScanner.MaxMessageLength);
+                    List<(byte Type, byte[] Body)> actual = [];
                     List<byte> body = [];
                     foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
-                        while (!rest.IsEmpty || scanner is { AtBoundary: false, HeaderFilled: 5, BodyLeft: 0 })
+                        while (!rest.IsEmpty || scanner is { AtBoundary: false, HeaderFilled: 5, BodyRemaining: 0 })
                         {
                             var result = scanner.Next(rest, out var consumed);
                             if (result is ScanResult.NeedBody or ScanResult.Complete)
@@ -28,11 +28,11 @@ public sealed class MessageScannerTests
                             rest = rest[consumed..];
                             if (result != ScanResult.Complete)
                                 continue;
-                            seen.Add((scanner.Type, [.. body]));
+                            actual.Add((scanner.Type, [.. body]));
                             body.Clear();
                         }
                     }
-                    return scanner.AtBoundary && Streams.Same(messages, seen);
+                    return scanner.AtBoundary && Streams.Same(messages, actual);
                 }
             );
 
@@ -43,7 +43,7 @@ public sealed class MessageScannerTests
             .Sample(
                 (messages, cuts) =>
                 {
-                    MessageScanner scanner = new(MessageScanner.LargestLength);
+                    MessageScanner scanner = new(MessageScanner.MaxMessageLength);
                     List<byte> sent = [];
                     var keep = false;
                     foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
@@ -78,21 +78,21 @@ public sealed class MessageScannerTests
             .Sample(
                 (messages, cuts) =>
                 {
-                    MessageScanner scanner = new(MessageScanner.LargestLength);
-                    List<(byte Type, int Length)> seen = [];
+                    MessageScanner scanner = new(MessageScanner.MaxMessageLength);
+                    List<(byte Type, int Length)> actual = [];
                     foreach (var chunk in Streams.Cut(Streams.Bytes(messages), cuts))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty)
                         {
-                            if (scanner.TryWhole(rest, out var consumed))
-                                seen.Add((scanner.Type, scanner.BodyLength));
+                            if (scanner.TryReadComplete(rest, out var consumed))
+                                actual.Add((scanner.Type, scanner.BodyLength));
                             else if (scanner.Next(rest, out consumed) == ScanResult.Header)
-                                seen.Add((scanner.Type, scanner.BodyLength));
+                                actual.Add((scanner.Type, scanner.BodyLength));
                             rest = rest[consumed..];
                         }
                     }
-                    return seen.SequenceEqual(messages.Select(message => (message.Type, message.Body.Length)));
+                    return actual.SequenceEqual(messages.Select(message => (message.Type, message.Body.Length)));
                 }
             );
 
@@ -103,7 +103,7 @@ public sealed class MessageScannerTests
     [InlineData(int.MinValue)]
     [InlineData(101)]
     [InlineData(int.MaxValue)]
-    public void A_length_out_of_bounds_is_a_value_and_final(int length)
+    public void A_length_out_of_bounds_is_a_permanent_error_result(int length)
     {
         byte[] bytes =
         [
@@ -117,11 +117,11 @@ public sealed class MessageScannerTests
             3,
         ];
         MessageScanner whole = new(100);
-        Assert.False(whole.TryWhole(bytes, out _));
+        Assert.False(whole.TryReadComplete(bytes, out _));
         Assert.Equal(ScanResult.BadLength, whole.Next(bytes, out _));
         Assert.Equal(ScanResult.BadLength, whole.Next(s_sync, out var consumed));
         Assert.Equal(0, consumed);
-        Assert.False(whole.TryWhole(s_sync, out _));
+        Assert.False(whole.TryReadComplete(s_sync, out _));
         Assert.False(whole.AtBoundary);
 
         MessageScanner split = new(100);
@@ -151,10 +151,10 @@ public sealed class MessageScannerTests
     }
 
     [Fact]
-    public void A_default_scanner_refuses_everything()
+    public void A_default_scanner_rejects_everything()
     {
         MessageScanner scanner = default;
-        Assert.False(scanner.TryWhole(s_sync, out _));
+        Assert.False(scanner.TryReadComplete(s_sync, out _));
         Assert.Equal(ScanResult.BadLength, scanner.Next(s_sync, out _));
     }
 
@@ -162,7 +162,7 @@ public sealed class MessageScannerTests
     public void Scanning_allocates_nothing()
     {
         var stream = Streams.Bytes(Enumerable.Range(0, 1000).Select(i => ((byte)'D', new byte[i % 50])));
-        MessageScanner scanner = new(MessageScanner.LargestLength);
+        MessageScanner scanner = new(MessageScanner.MaxMessageLength);
         var messages = Scan(ref scanner, stream, 7);
         var before = GC.GetAllocatedBytesForCurrentThread();
         messages += Scan(ref scanner, stream, 7) + Scan(ref scanner, stream, 4096);
@@ -179,7 +179,10 @@ public sealed class MessageScannerTests
             stream = stream[rest.Length..];
             while (!rest.IsEmpty)
             {
-                if (scanner.TryWhole(rest, out var consumed) || scanner.Next(rest, out consumed) == ScanResult.Header)
+                if (
+                    scanner.TryReadComplete(rest, out var consumed)
+                    || scanner.Next(rest, out consumed) == ScanResult.Header
+                )
                     messages++;
                 rest = rest[consumed..];
             }

@@ -30,11 +30,11 @@ internal static class Streams
     /// <summary>Cuts the bytes into pieces of the given sizes, again from the first size when they run out.</summary>
     public static IEnumerable<byte[]> Cut(byte[] bytes, int[] sizes)
     {
-        for (int at = 0, i = 0; at < bytes.Length; i++)
+        for (int position = 0, i = 0; position < bytes.Length; i++)
         {
-            var size = Math.Min(sizes[i % sizes.Length], bytes.Length - at);
-            yield return bytes[at..(at + size)];
-            at += size;
+            var size = Math.Min(sizes[i % sizes.Length], bytes.Length - position);
+            yield return bytes[position..(position + size)];
+            position += size;
         }
     }
 

@@ -7,40 +7,40 @@ public sealed class BackendMessageTests
     [Fact]
     public void Authentication_requests()
     {
-        Assert.Equal("R\0\0\0\u0008\0\0\0\0"u8, Written.Bytes(BackendMessages.WriteAuthenticationOk));
+        Assert.Equal("R\0\0\0\u0008\0\0\0\0"u8, WireBytes.From(BackendMessages.WriteAuthenticationOk));
         Assert.Equal(
             "R\0\0\0\u0008\0\0\0\u0003"u8,
-            Written.Bytes(BackendMessages.WriteAuthenticationCleartextPassword)
+            WireBytes.From(BackendMessages.WriteAuthenticationCleartextPassword)
         );
         Assert.Equal(
             "R\0\0\0\u000c\0\0\0\u0005abcd"u8,
-            Written.Bytes(output => BackendMessages.WriteAuthenticationMd5Password(output, "abcd"u8))
+            WireBytes.From(output => BackendMessages.WriteAuthenticationMd5Password(output, "abcd"u8))
         );
-        var sasl = Written.Body(BackendCode.Authentication, output =>
+        var sasl = WireBytes.Body(BackendCode.Authentication, output =>
             BackendMessages.WriteAuthenticationSasl(output, "SCRAM-SHA-256-PLUS", "SCRAM-SHA-256")
         );
         Assert.Equal("\0\0\0\u000aSCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0"u8, sasl);
         Assert.True(AuthenticationMessage.TryParse(sasl, out var message));
         Assert.Equal(AuthenticationKind.Sasl, message.Kind);
-        Assert.Equal(["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"], message.Mechanisms());
+        Assert.Equal(["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"], message.GetMechanisms());
     }
 
     [Fact]
     public void Sasl_continue_and_final_carry_the_mechanism_s_message()
     {
-        var next = Written.Body(BackendCode.Authentication, output =>
+        var next = WireBytes.Body(BackendCode.Authentication, output =>
             BackendMessages.WriteAuthenticationSaslContinue(output, "r=x"u8)
         );
         Assert.True(AuthenticationMessage.TryParse(next, out var message));
         Assert.Equal(AuthenticationKind.SaslContinue, message.Kind);
         Assert.Equal("r=x"u8, message.Data);
-        var final = Written.Body(BackendCode.Authentication, output =>
+        var final = WireBytes.Body(BackendCode.Authentication, output =>
             BackendMessages.WriteAuthenticationSaslFinal(output, "v=y"u8)
         );
         Assert.True(AuthenticationMessage.TryParse(final, out message));
         Assert.Equal(AuthenticationKind.SaslFinal, message.Kind);
         Assert.Equal("v=y"u8, message.Data);
-        Assert.Empty(message.Mechanisms());
+        Assert.Empty(message.GetMechanisms());
     }
 
     [Theory]
@@ -51,19 +51,19 @@ public sealed class BackendMessageTests
     [InlineData("\0\0\0\u000aSCRAM-SHA-256\0")]
     [InlineData("\0\0\0\u000aSCRAM-SHA-256")]
     [InlineData("\0\0\0\u000aSCRAM-SHA-256\0\0x")]
-    public void Malformed_authentication_is_refused(string body) =>
+    public void Malformed_authentication_is_rejected(string body) =>
         Assert.False(AuthenticationMessage.TryParse(System.Text.Encoding.UTF8.GetBytes(body), out _));
 
     [Fact]
     public void Parameter_status()
     {
-        var body = Written.Body(BackendCode.ParameterStatus, output =>
+        var body = WireBytes.Body(BackendCode.ParameterStatus, output =>
             BackendMessages.WriteParameterStatus(output, "TimeZone", "UTC")
         );
         Assert.Equal("TimeZone\0UTC\0"u8, body);
         Assert.Equal(
             body,
-            Written.Body(BackendCode.ParameterStatus, output =>
+            WireBytes.Body(BackendCode.ParameterStatus, output =>
                 BackendMessages.WriteParameterStatus(output, "TimeZone"u8, "UTC"u8)
             )
         );
@@ -78,7 +78,7 @@ public sealed class BackendMessageTests
     public void Backend_key_data(int length)
     {
         byte[] key = [.. Enumerable.Range(0, length).Select(i => (byte)i)];
-        var body = Written.Body(BackendCode.BackendKeyData, output =>
+        var body = WireBytes.Body(BackendCode.BackendKeyData, output =>
             BackendMessages.WriteBackendKeyData(output, 258, key)
         );
         Assert.True(BackendKeyDataMessage.TryParse(body, out var message));
@@ -94,7 +94,7 @@ public sealed class BackendMessageTests
     [InlineData(TransactionStatus.Failed, 'E')]
     public void Ready_for_query(TransactionStatus status, char letter)
     {
-        var bytes = Written.Bytes(output => BackendMessages.WriteReadyForQuery(output, status));
+        var bytes = WireBytes.From(output => BackendMessages.WriteReadyForQuery(output, status));
         Assert.Equal([(byte)'Z', 0, 0, 0, 5, (byte)letter], bytes);
         Assert.True(ReadyForQueryMessage.TryParse(bytes.AsSpan(5), out var message));
         Assert.Equal(status, message.Status);
@@ -104,13 +104,13 @@ public sealed class BackendMessageTests
 
     [Fact]
     public void Parse_complete_has_no_body() =>
-        Assert.Equal("1\0\0\0\u0004"u8, Written.Bytes(BackendMessages.WriteParseComplete));
+        Assert.Equal("1\0\0\0\u0004"u8, WireBytes.From(BackendMessages.WriteParseComplete));
 
     [Fact]
     public void Row_description()
     {
         FieldDescription[] fields = [FieldDescription.Text("name"), new("n", 20, 8, -1, 1, 16384, 2)];
-        var body = Written.Body(BackendCode.RowDescription, output =>
+        var body = WireBytes.Body(BackendCode.RowDescription, output =>
             BackendMessages.WriteRowDescription(output, fields)
         );
         byte[] first = [0, 2, .. "name\0"u8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 25, 255, 255, 255, 255, 255, 255, 0, 0];
@@ -126,14 +126,14 @@ public sealed class BackendMessageTests
     [Fact]
     public void Data_row()
     {
-        var body = Written.Body(BackendCode.DataRow, output =>
+        var body = WireBytes.Body(BackendCode.DataRow, output =>
             BackendMessages.WriteDataRow(output, "a", null, "", "ü")
         );
         Assert.Equal([0, 4, 0, 0, 0, 1, (byte)'a', 255, 255, 255, 255, 0, 0, 0, 0, 0, 0, 0, 2, 0xC3, 0xBC], body);
         Assert.True(DataRowMessage.TryParse(body, out var message));
-        Assert.Equal(["a", null, "", "ü"], Written.Texts(message.Values));
+        Assert.Equal(["a", null, "", "ü"], WireBytes.Texts(message.Values));
         byte[]?[] values = ["a"u8.ToArray(), null, [], "ü"u8.ToArray()];
-        Assert.Equal(body, Written.Body(BackendCode.DataRow, output => BackendMessages.WriteDataRow(output, values)));
+        Assert.Equal(body, WireBytes.Body(BackendCode.DataRow, output => BackendMessages.WriteDataRow(output, values)));
         Assert.False(DataRowMessage.TryParse([0, 1, 255, 255, 255, 254], out _));
         Assert.False(DataRowMessage.TryParse([0, 1, 127, 255, 255, 255], out _));
     }
@@ -141,12 +141,12 @@ public sealed class BackendMessageTests
     [Fact]
     public void Command_complete()
     {
-        var body = Written.Body(BackendCode.CommandComplete, output =>
+        var body = WireBytes.Body(BackendCode.CommandComplete, output =>
             BackendMessages.WriteCommandComplete(output, "INSERT 0 1")
         );
         Assert.Equal(
             body,
-            Written.Body(BackendCode.CommandComplete, output =>
+            WireBytes.Body(BackendCode.CommandComplete, output =>
                 BackendMessages.WriteCommandComplete(output, "INSERT 0 1"u8)
             )
         );
@@ -157,7 +157,7 @@ public sealed class BackendMessageTests
     [Fact]
     public void Notification()
     {
-        var body = Written.Body(BackendCode.NotificationResponse, output =>
+        var body = WireBytes.Body(BackendCode.NotificationResponse, output =>
             ServerMessages.WriteNotificationResponse(output, 7, "jobs", "42")
         );
         Assert.Equal([0, 0, 0, 7, .. "jobs\0"u8, .. "42\0"u8], body);
@@ -170,7 +170,7 @@ public sealed class BackendMessageTests
     [Fact]
     public void Negotiate_protocol_version()
     {
-        var body = Written.Body(BackendCode.NegotiateProtocolVersion, output =>
+        var body = WireBytes.Body(BackendCode.NegotiateProtocolVersion, output =>
             BackendMessages.WriteNegotiateProtocolVersion(output, StartupCode.Protocol30, "_pq_.x", "_pq_.y")
         );
         Assert.Equal([0, 3, 0, 0, 0, 0, 0, 2, .. "_pq_.x\0_pq_.y\0"u8], body);

@@ -19,18 +19,18 @@ public sealed class ErrorFieldsTests
         Assert.Equal("value of R", fields[ErrorFieldCode.Routine]);
         Assert.Equal(
             body,
-            Written.Body(BackendCode.ErrorResponse, output => BackendMessages.WriteErrorResponse(output, fields))
+            WireBytes.Body(BackendCode.ErrorResponse, output => BackendMessages.WriteErrorResponse(output, fields))
         );
         Assert.Equal(
             body,
-            Written.Body(BackendCode.NoticeResponse, output => BackendMessages.WriteNoticeResponse(output, fields))
+            WireBytes.Body(BackendCode.NoticeResponse, output => BackendMessages.WriteNoticeResponse(output, fields))
         );
     }
 
     [Fact]
-    public void An_error_of_our_own()
+    public void An_error_created_by_dcp_has_its_fields()
     {
-        var body = Written.Body(BackendCode.ErrorResponse, output =>
+        var body = WireBytes.Body(BackendCode.ErrorResponse, output =>
             BackendMessages.WriteErrorResponse(output, ErrorFields.Fatal(SqlState.ProtocolViolation, "no"))
         );
         Assert.Equal("SFATAL\0VFATAL\0C08P01\0Mno\0\0"u8, body);
@@ -46,7 +46,7 @@ public sealed class ErrorFieldsTests
         Assert.True(ErrorFields.TryParse(body, out var fields));
         Assert.Equal(
             body,
-            Written.Body(BackendCode.ErrorResponse, output => BackendMessages.WriteErrorResponse(output, fields!))
+            WireBytes.Body(BackendCode.ErrorResponse, output => BackendMessages.WriteErrorResponse(output, fields!))
         );
         Assert.Equal("", fields!.Severity);
         Assert.Equal("", fields.SqlState);
@@ -59,6 +59,6 @@ public sealed class ErrorFieldsTests
     [InlineData("Mtext")]
     [InlineData("Mtext\0")]
     [InlineData("Mtext\0\0x")]
-    public void A_list_that_does_not_end_is_refused(string body) =>
+    public void A_list_that_does_not_end_is_rejected(string body) =>
         Assert.False(ErrorFields.TryParse(System.Text.Encoding.UTF8.GetBytes(body), out _));
 }

@@ -20,7 +20,7 @@ internal readonly ref struct ExecuteMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var portal) || !reader.TryInt32(out var maxRows) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var portal) || !reader.TryReadInt32(out var maxRows) || !reader.AtEnd)
             return false;
         message = new(portal, maxRows);
         return true;

@@ -9,9 +9,9 @@ public sealed class FrontendMessageTests
     {
         Assert.Equal(
             "Q\0\0\0\u000dSELECT 1\0"u8,
-            Written.Bytes(output => FrontendMessages.WriteQuery(output, "SELECT 1"))
+            WireBytes.From(output => FrontendMessages.WriteQuery(output, "SELECT 1"))
         );
-        var body = Written.Body(FrontendCode.Query, output => FrontendMessages.WriteQuery(output, "SELECT 'ü'"u8));
+        var body = WireBytes.Body(FrontendCode.Query, output => FrontendMessages.WriteQuery(output, "SELECT 'ü'"u8));
         Assert.True(QueryMessage.TryParse(body, out var message));
         Assert.Equal("SELECT 'ü'"u8, message.Sql);
     }
@@ -19,7 +19,7 @@ public sealed class FrontendMessageTests
     [Fact]
     public void Parse()
     {
-        var body = Written.Body(FrontendCode.Parse, output =>
+        var body = WireBytes.Body(FrontendCode.Parse, output =>
             FrontendMessages.WriteParse(output, "s1", "SELECT $1", 23, 0)
         );
         Assert.Equal("s1\0SELECT $1\0\0\u0002\0\0\0\u0017\0\0\0\0"u8, body);
@@ -28,7 +28,7 @@ public sealed class FrontendMessageTests
         Assert.Equal("SELECT $1"u8, message.Sql);
         Assert.Equal((2, 23, 0), (message.ParameterTypes.Count, message.ParameterTypes[0], message.ParameterTypes[1]));
         var afterName = message.AfterName.ToArray();
-        var renamed = Written.Body(FrontendCode.Parse, output =>
+        var renamed = WireBytes.Body(FrontendCode.Parse, output =>
             FrontendMessages.WriteParse(output, "other"u8, afterName)
         );
         Assert.Equal("other\0SELECT $1\0\0\u0002\0\0\0\u0017\0\0\0\0"u8, renamed);
@@ -37,7 +37,7 @@ public sealed class FrontendMessageTests
     [Fact]
     public void Bind()
     {
-        var body = Written.Body(FrontendCode.Bind, output => FrontendMessages.WriteBind(
+        var body = WireBytes.Body(FrontendCode.Bind, output => FrontendMessages.WriteBind(
                 output,
                 "p",
                 "s1",
@@ -55,12 +55,12 @@ public sealed class FrontendMessageTests
         Assert.True(BindMessage.TryParse(body, out var message));
         Assert.Equal("p"u8, message.Portal);
         Assert.Equal("s1"u8, message.Statement);
-        Assert.Equal([1, 0], Written.Formats(message.ParameterFormats));
+        Assert.Equal([1, 0], WireBytes.Formats(message.ParameterFormats));
         Assert.Equal(2, message.Parameters.Count);
-        Assert.Equal(["AB", null], Written.Texts(message.Parameters));
-        Assert.Equal([1], Written.Formats(message.ResultFormats));
+        Assert.Equal(["AB", null], WireBytes.Texts(message.Parameters));
+        Assert.Equal([1], WireBytes.Formats(message.ResultFormats));
         var afterNames = message.AfterNames.ToArray();
-        var renamed = Written.Body(FrontendCode.Bind, output =>
+        var renamed = WireBytes.Body(FrontendCode.Bind, output =>
             FrontendMessages.WriteBind(output, "p"u8, "s1"u8, afterNames)
         );
         Assert.Equal(body, renamed);
@@ -70,7 +70,7 @@ public sealed class FrontendMessageTests
     public void Bind_with_as_many_parameters_as_postgres_allows()
     {
         var values = new byte[]?[65_535];
-        var body = Written.Body(FrontendCode.Bind, output =>
+        var body = WireBytes.Body(FrontendCode.Bind, output =>
             FrontendMessages.WriteBind(output, "", "", [], values, [])
         );
         Assert.True(BindMessage.TryParse(body, out var message));
@@ -78,9 +78,9 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Bind_with_formats_that_do_not_fit_its_parameters_is_refused()
+    public void Bind_with_formats_that_do_not_fit_its_parameters_is_rejected()
     {
-        var body = Written.Body(FrontendCode.Bind, output =>
+        var body = WireBytes.Body(FrontendCode.Bind, output =>
             FrontendMessages.WriteBind(output, "", "", [1, 1], [null], [])
         );
         Assert.False(BindMessage.TryParse(body, out _));
@@ -91,11 +91,11 @@ public sealed class FrontendMessageTests
     [InlineData(ObjectKind.Portal, "P")]
     public void Describe_and_close(ObjectKind kind, string letter)
     {
-        var describe = Written.Body(FrontendCode.Describe, output =>
+        var describe = WireBytes.Body(FrontendCode.Describe, output =>
             FrontendMessages.WriteDescribe(output, kind, "x"u8)
         );
-        var close = Written.Body(FrontendCode.Close, output => FrontendMessages.WriteClose(output, kind, "x"u8));
-        Assert.Equal(letter + "x\0", Written.Text(describe));
+        var close = WireBytes.Body(FrontendCode.Close, output => FrontendMessages.WriteClose(output, kind, "x"u8));
+        Assert.Equal(letter + "x\0", WireBytes.Text(describe));
         Assert.Equal(describe, close);
         Assert.True(NamedMessage.TryParse(describe, out var message));
         Assert.Equal(kind, message.Kind);
@@ -106,7 +106,7 @@ public sealed class FrontendMessageTests
     [Fact]
     public void Execute()
     {
-        var body = Written.Body(FrontendCode.Execute, output => FrontendMessages.WriteExecute(output, "p"u8, 258));
+        var body = WireBytes.Body(FrontendCode.Execute, output => FrontendMessages.WriteExecute(output, "p"u8, 258));
         Assert.Equal("p\0\0\0\u0001\u0002"u8, body);
         Assert.True(ExecuteMessage.TryParse(body, out var message));
         Assert.Equal("p"u8, message.Portal);
@@ -116,16 +116,16 @@ public sealed class FrontendMessageTests
     [Fact]
     public void Messages_without_a_body()
     {
-        Assert.Equal("S\0\0\0\u0004"u8, Written.Bytes(FrontendMessages.WriteSync));
-        Assert.Equal("H\0\0\0\u0004"u8, Written.Bytes(FrontendMessages.WriteFlush));
-        Assert.Equal("X\0\0\0\u0004"u8, Written.Bytes(FrontendMessages.WriteTerminate));
-        Assert.Equal("c\0\0\0\u0004"u8, Written.Bytes(FrontendMessages.WriteCopyDone));
+        Assert.Equal("S\0\0\0\u0004"u8, WireBytes.From(FrontendMessages.WriteSync));
+        Assert.Equal("H\0\0\0\u0004"u8, WireBytes.From(FrontendMessages.WriteFlush));
+        Assert.Equal("X\0\0\0\u0004"u8, WireBytes.From(FrontendMessages.WriteTerminate));
+        Assert.Equal("c\0\0\0\u0004"u8, WireBytes.From(FrontendMessages.WriteCopyDone));
     }
 
     [Fact]
     public void Function_call()
     {
-        var body = Written.Body(FrontendCode.FunctionCall, output => FrontendMessages.WriteFunctionCall(
+        var body = WireBytes.Body(FrontendCode.FunctionCall, output => FrontendMessages.WriteFunctionCall(
                 output,
                 954,
                 [1],
@@ -141,16 +141,16 @@ public sealed class FrontendMessageTests
     [Fact]
     public void Copy_data_and_copy_fail()
     {
-        var data = Written.Body(FrontendCode.CopyData, output => FrontendMessages.WriteCopyData(output, "1\t2\n"u8));
+        var data = WireBytes.Body(FrontendCode.CopyData, output => FrontendMessages.WriteCopyData(output, "1\t2\n"u8));
         Assert.Equal("1\t2\n"u8, data);
-        var fail = Written.Body(FrontendCode.CopyFail, output => FrontendMessages.WriteCopyFail(output, "gave up"));
+        var fail = WireBytes.Body(FrontendCode.CopyFail, output => FrontendMessages.WriteCopyFail(output, "gave up"));
         Assert.Equal("gave up\0"u8, fail);
     }
 
     [Fact]
     public void Password()
     {
-        var body = Written.Body(FrontendCode.Password, output => FrontendMessages.WritePassword(output, "geheim"));
+        var body = WireBytes.Body(FrontendCode.Password, output => FrontendMessages.WritePassword(output, "geheim"));
         Assert.Equal("geheim\0"u8, body);
         Assert.True(PasswordMessage.TryParse(body, out var message));
         Assert.Equal("geheim"u8, message.Password);
@@ -160,28 +160,28 @@ public sealed class FrontendMessageTests
     [Fact]
     public void Sasl_initial_response_and_response()
     {
-        var body = Written.Body(FrontendCode.Password, output =>
+        var body = WireBytes.Body(FrontendCode.Password, output =>
             FrontendMessages.WriteSaslInitialResponse(output, "SCRAM-SHA-256", "n,,n=,r=x"u8.ToArray())
         );
         Assert.Equal("SCRAM-SHA-256\0\0\0\0\u0009n,,n=,r=x"u8, body);
         Assert.True(SaslInitialResponse.TryParse(body, out var message));
         Assert.Equal("SCRAM-SHA-256"u8, message.Mechanism);
         Assert.Equal("n,,n=,r=x"u8, message.Data.Bytes);
-        var empty = Written.Body(FrontendCode.Password, output =>
+        var empty = WireBytes.Body(FrontendCode.Password, output =>
             FrontendMessages.WriteSaslInitialResponse(output, "X", null)
         );
         Assert.True(SaslInitialResponse.TryParse(empty, out message));
         Assert.True(message.Data.IsNull);
-        var next = Written.Body(FrontendCode.Password, output =>
+        var next = WireBytes.Body(FrontendCode.Password, output =>
             FrontendMessages.WriteSaslResponse(output, "c=biws"u8)
         );
         Assert.Equal("c=biws"u8, next);
     }
 
     [Fact]
-    public void A_zero_byte_in_a_string_is_refused_and_nothing_is_written() =>
+    public void A_zero_byte_in_a_string_is_rejected_and_nothing_is_written() =>
         Assert.Empty(
-            Written.Bytes(output =>
+            WireBytes.From(output =>
                 Assert.Throws<ArgumentException>(() => FrontendMessages.WriteQuery(output, "SELECT 1\0; DROP"))
             )
         );

@@ -25,7 +25,7 @@ public sealed class GarbageTests
             output => BackendMessages.WriteAuthenticationSasl(output, "A", "B"),
             output => BackendMessages.WriteParameterStatus(output, "a", "b"),
             output => FrontendMessages.WriteStartupMessage(output, 196608, [new("user", "a"), new("database", "b")]),
-        }.Select(write => Written.Bytes(write)[5..]),
+        }.Select(write => WireBytes.From(write)[5..]),
     ];
 
     private static readonly Gen<byte[]> s_mutated = Gen.Select(
@@ -34,11 +34,11 @@ public sealed class GarbageTests
             Gen.Int[0, 1000]
         )
         .Select(
-            (which, changes, length) =>
+            (selector, changes, length) =>
             {
-                var body = (byte[])s_valid[which].Clone();
-                foreach (var (at, value) in changes)
-                    body[at % body.Length] = value;
+                var body = (byte[])s_valid[selector].Clone();
+                foreach (var (position, value) in changes)
+                    body[position % body.Length] = value;
                 return length < 500 ? body[..(length % body.Length)] : body;
             }
         );
@@ -73,10 +73,10 @@ public sealed class GarbageTests
     [Fact]
     public void A_body_cut_short_is_never_accepted_where_the_message_has_an_end()
     {
-        var bind = Written.Bytes(output =>
+        var bind = WireBytes.From(output =>
             FrontendMessages.WriteBind(output, "p", "s", [0, 1], ["a"u8.ToArray(), null], [1])
         )[5..];
-        var rows = Written.Bytes(output =>
+        var rows = WireBytes.From(output =>
             BackendMessages.WriteRowDescription(output, FieldDescription.Text("a"), FieldDescription.Int4("b"))
         )[5..];
         for (var length = 0; length < bind.Length; length++)

@@ -8,8 +8,8 @@ public sealed class HotPathTests
     [Fact]
     public void Parsing_and_writing_what_a_relay_needs_allocates_nothing()
     {
-        var parse = Written.Bytes(writer => FrontendMessages.WriteParse(writer, "s", "SELECT $1", 23))[5..];
-        var bind = Written.Bytes(writer =>
+        var parse = WireBytes.From(writer => FrontendMessages.WriteParse(writer, "s", "SELECT $1", 23))[5..];
+        var bind = WireBytes.From(writer =>
             FrontendMessages.WriteBind(
                 writer,
                 "",

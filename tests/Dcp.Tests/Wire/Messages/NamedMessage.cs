@@ -20,9 +20,9 @@ internal readonly ref struct NamedMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryByte(out var kind) || (ObjectKind)kind is not (ObjectKind.Statement or ObjectKind.Portal))
+        if (!reader.TryReadByte(out var kind) || (ObjectKind)kind is not (ObjectKind.Statement or ObjectKind.Portal))
             return false;
-        if (!reader.TryText(out var name) || !reader.AtEnd)
+        if (!reader.TryReadCString(out var name) || !reader.AtEnd)
             return false;
         message = new((ObjectKind)kind, name);
         return true;

@@ -36,12 +36,12 @@ internal readonly ref struct ParseMessage
     {
         message = default;
         WireReader reader = new(body);
-        if (!reader.TryText(out var statement))
+        if (!reader.TryReadCString(out var statement))
             return false;
         var afterName = reader.Rest;
-        if (!reader.TryText(out var sql) || !reader.TryCount(out var count))
+        if (!reader.TryReadCString(out var sql) || !reader.TryReadCount(out var count))
             return false;
-        if (!reader.TryBytes(count * 4, out var types) || !reader.AtEnd)
+        if (!reader.TryReadBytes(count * 4, out var types) || !reader.AtEnd)
             return false;
         message = new(statement, sql, new OidList(types), afterName);
         return true;

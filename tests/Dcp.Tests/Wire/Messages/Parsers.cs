@@ -30,7 +30,7 @@ internal static class Parsers
         body => PasswordMessage.TryParse(body, out var m) && Touch(m.Password),
         body => SaslInitialResponse.TryParse(body, out var m) && Touch(m.Mechanism) && Touch(m.Data.Bytes),
         body => StartupPacket.Parse(body, out var m) == StartupError.None && m!.Parameters.Count >= 0,
-        body => AuthenticationMessage.TryParse(body, out var m) && Touch(m.Data) && m.Mechanisms().Count >= 0,
+        body => AuthenticationMessage.TryParse(body, out var m) && Touch(m.Data) && m.GetMechanisms().Count >= 0,
         body => BackendKeyDataMessage.TryParse(body, out var m) && Touch(m.Key),
         body => ParameterStatusMessage.TryParse(body, out var m) && Touch(m.Name) && Touch(m.Value),
         body => ReadyForQueryMessage.TryParse(body, out _),

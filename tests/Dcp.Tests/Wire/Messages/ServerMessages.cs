@@ -24,7 +24,7 @@ internal static class ServerMessages
     public static void WriteCopyData(IBufferWriter<byte> output, ReadOnlySpan<byte> data)
     {
         MessageWriter writer = new(output, BackendCode.CopyData, data.Length);
-        writer.Bytes(data);
+        writer.WriteBytes(data);
         writer.End();
     }
 
@@ -33,9 +33,9 @@ internal static class ServerMessages
     public static void WriteParameterDescription(IBufferWriter<byte> output, params ReadOnlySpan<int> typeOids)
     {
         MessageWriter writer = new(output, BackendCode.ParameterDescription, 2 + (4 * typeOids.Length));
-        writer.Int16(typeOids.Length);
+        writer.WriteInt16(typeOids.Length);
         foreach (var oid in typeOids)
-            writer.Int32(oid);
+            writer.WriteInt32(oid);
         writer.End();
     }
 
@@ -58,11 +58,11 @@ internal static class ServerMessages
         MessageWriter writer = new(
             output,
             BackendCode.NotificationResponse,
-            4 + MessageWriter.Size(channel) + MessageWriter.Size(payload)
+            4 + MessageWriter.GetSize(channel) + MessageWriter.GetSize(payload)
         );
-        writer.Int32(processId);
-        writer.Text(channel);
-        writer.Text(payload);
+        writer.WriteInt32(processId);
+        writer.WriteCString(channel);
+        writer.WriteCString(payload);
         writer.End();
     }
 
@@ -77,10 +77,10 @@ internal static class ServerMessages
     )
     {
         MessageWriter writer = new(output, type, 3 + (2 * columnFormats.Length));
-        writer.Byte(format);
-        writer.Int16(columnFormats.Length);
+        writer.WriteByte(format);
+        writer.WriteInt16(columnFormats.Length);
         foreach (var column in columnFormats)
-            writer.Int16(column);
+            writer.WriteInt16(column);
         writer.End();
     }
 }

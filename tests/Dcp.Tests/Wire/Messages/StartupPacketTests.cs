@@ -9,7 +9,7 @@ public sealed class StartupPacketTests
     [Fact]
     public void A_startup_message_as_psql_sends_it()
     {
-        var bytes = Written.Bytes(output =>
+        var bytes = WireBytes.From(output =>
             FrontendMessages.WriteStartupMessage(
                 output,
                 StartupCode.Protocol30,
@@ -29,16 +29,16 @@ public sealed class StartupPacketTests
     [Fact]
     public void Requests_for_encryption()
     {
-        Assert.Equal([0, 0, 0, 8, 4, 210, 22, 47], Written.Bytes(FrontendMessages.WriteSslRequest));
-        Assert.Equal([0, 0, 0, 8, 4, 210, 22, 48], Written.Bytes(FrontendMessages.WriteGssEncRequest));
+        Assert.Equal([0, 0, 0, 8, 4, 210, 22, 47], WireBytes.From(FrontendMessages.WriteSslRequest));
+        Assert.Equal([0, 0, 0, 8, 4, 210, 22, 48], WireBytes.From(FrontendMessages.WriteGssEncRequest));
         Assert.Equal(
             StartupError.None,
-            StartupPacket.Parse(Written.Packet(FrontendMessages.WriteSslRequest), out var packet)
+            StartupPacket.Parse(WireBytes.Packet(FrontendMessages.WriteSslRequest), out var packet)
         );
         Assert.Equal(StartupKind.SslRequest, packet!.Kind);
         Assert.Equal(
             StartupError.None,
-            StartupPacket.Parse(Written.Packet(FrontendMessages.WriteGssEncRequest), out packet)
+            StartupPacket.Parse(WireBytes.Packet(FrontendMessages.WriteGssEncRequest), out packet)
         );
         Assert.Equal(StartupKind.GssEncRequest, packet!.Kind);
         Assert.Equal(StartupError.BadLength, StartupPacket.Parse([4, 210, 22, 47, 0], out packet));
@@ -52,7 +52,7 @@ public sealed class StartupPacketTests
     public void A_cancel_request_with_a_key_of_any_allowed_length(int length)
     {
         byte[] key = [.. Enumerable.Range(0, length).Select(i => (byte)i)];
-        var body = Written.Packet(output => FrontendMessages.WriteCancelRequest(output, -2, key));
+        var body = WireBytes.Packet(output => FrontendMessages.WriteCancelRequest(output, -2, key));
         Assert.Equal([4, 210, 22, 46, 255, 255, 255, 254, .. key], body);
         Assert.Equal(StartupError.None, StartupPacket.Parse(body, out var packet));
         Assert.Equal(StartupKind.CancelRequest, packet!.Kind);
@@ -64,10 +64,10 @@ public sealed class StartupPacketTests
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(257)]
-    public void A_cancel_key_of_another_length_is_refused(int length)
+    public void A_cancel_key_of_another_length_is_rejected(int length)
     {
         Assert.Throws<ArgumentException>(() =>
-            Written.Bytes(output => FrontendMessages.WriteCancelRequest(output, 1, new byte[length]))
+            WireBytes.From(output => FrontendMessages.WriteCancelRequest(output, 1, new byte[length]))
         );
         Assert.Equal(
             StartupError.BadCancelKey,
@@ -144,7 +144,7 @@ public sealed class StartupPacketTests
     [Fact]
     public void A_startup_parameter_without_name_cannot_be_written() =>
         Assert.Throws<ArgumentException>(() =>
-            Written.Bytes(output =>
+            WireBytes.From(output =>
                 FrontendMessages.WriteStartupMessage(output, StartupCode.Protocol30, [new("", "x")])
             )
         );

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
-using Dcp.Tests.Tidy;
+using Dcp.Tests.Conventions;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Workloads.Flights;
 using Dcp.Workload.Workloads.Train;
@@ -18,11 +18,11 @@ namespace Dcp.Tests.Workload.Cockroach;
 /// </summary>
 public sealed partial class CockroachStatementsTests
 {
-    private const string Room = "tests/Dcp.Tests/Workload/Cockroach";
+    private const string Folder = "tests/Dcp.Tests/Workload/Cockroach";
     private const Dialect Cockroach = Dialect.CockroachDb;
 
     /// <summary>Places with a connection to a database. Consoles and reports have words that look the same.</summary>
-    private static readonly string[] s_speakers =
+    private static readonly string[] s_sqlSources =
     [
         .. (
             (string[])
@@ -30,23 +30,23 @@ public sealed partial class CockroachStatementsTests
                     "Config/Model/Targets",
                     "Config/Settings",
                     "Targets",
-                    "Listen",
+                    "Notifications",
                     "Pools",
                     "Session",
-                    "Sizing",
+                    "PoolSizing",
                     "Sql",
                     "Takeover",
                 ]
-        ).Select(room => $"src/Dcp.Server/{room}"),
-        .. ((string[])["Connections", "Database", "Filling", "Running", "Sampling", "Workloads"]).Select(room =>
-            $"tools/Dcp.Workload/{room}"
+        ).Select(folder => $"src/Dcp.Server/{folder}"),
+        .. ((string[])["Connections", "Database", "DataGeneration", "Running", "Sampling", "Workloads"]).Select(
+            folder => $"tools/Dcp.Workload/{folder}"
         ),
         "tools/Dcp.Demo",
     ];
 
     private static readonly HashSet<string> s_listed =
     [
-        .. Repository.Read($"{Room}/statements.sql").Split("\n----\n").Select(Normalize),
+        .. Repository.Read($"{Folder}/statements.sql").Split("\n----\n").Select(Normalize),
     ];
 
     [Fact]
@@ -66,24 +66,26 @@ public sealed partial class CockroachStatementsTests
             StateEffects.Settings
             | StateEffects.Prepares
             | StateEffects.Listens
-            | StateEffects.Temporary
-            | StateEffects.Locks
-            | StateEffects.Cursors;
+            | StateEffects.TempObjects
+            | StateEffects.AdvisoryLocks
+            | StateEffects.HeldCursors;
         List<RestoreStep> restore = [];
         SettingsRestore.Plan(
-            KnownNames.Bare,
+            SchemaEffects.Untracked,
             ParameterValues.Empty.With("search_path", "a, b").With("role", "writer"),
             ParameterValues.Empty.With("TimeZone", "Asia/Tokyo").With("role", "reader"),
             restore
         );
         string[] sent =
         [
-            StateQuestion.Of(all, ["app.user"], Server.Config.Dialect.CockroachDb),
-            StateQuestion.Of(StateEffects.None, ["app.user"], Server.Config.Dialect.CockroachDb),
-            .. $"{CockroachSchema.Size};{CockroachSchema.BuiltIns};{CockroachSchema.Rows}".Split(';'),
-            .. StateQuestion
-                .InTime(
-                    StateQuestion.Of(StateEffects.Settings, [], Server.Config.Dialect.CockroachDb),
+            StateProbeSql.Build(all, ["app.user"], Server.Config.Dialect.CockroachDb),
+            StateProbeSql.Build(StateEffects.None, ["app.user"], Server.Config.Dialect.CockroachDb),
+            .. $"{CockroachCatalogQueries.CountRelations};{CockroachCatalogQueries.SelectBuiltIns};{CockroachCatalogQueries.SelectAll}".Split(
+                ';'
+            ),
+            .. StateProbeSql
+                .WrapWithoutTimeout(
+                    StateProbeSql.Build(StateEffects.Settings, [], Server.Config.Dialect.CockroachDb),
                     listsSettings: true,
                     isStandby: false
                 )
@@ -101,24 +103,26 @@ public sealed partial class CockroachStatementsTests
     /// The mark of a file is made of the SQL in its string literals, wherever that is sent: nothing new gets by.
     /// </summary>
     [Fact]
-    public void No_source_has_SQL_that_nobody_has_looked_at()
+    public void No_source_has_unreviewed_SQL()
     {
         var known = Repository
-            .Read($"{Room}/sources.txt")
+            .Read($"{Folder}/sources.txt")
             .Split('\n')
             .Where(line => line.Length > 0 && line[0] != '#')
             .Select(line => line.Split(' ', 3))
             .ToDictionary(words => words[0], words => words[1]);
         var found = Repository
-            .Sources.Where(source => s_speakers.Any(room => source.Path.StartsWith(room, StringComparison.Ordinal)))
+            .Sources.Where(source =>
+                s_sqlSources.Any(folder => source.Path.StartsWith(folder, StringComparison.Ordinal))
+            )
             .Select(source => (source.Path, Sql: string.Join('\n', Literals(source.Text))))
             .Where(source => source.Sql.Length > 0)
-            .ToDictionary(source => source.Path, source => Mark(source.Sql));
+            .ToDictionary(source => source.Path, source => Fingerprint(source.Sql));
         Repository.AssertNone([
             .. found
                 .Where(file => known.GetValueOrDefault(file.Key) != file.Value)
                 .Select(file =>
-                    $"its SQL is new or another than it was; check it (tests/cockroach-grammar), then note it in {Room}/sources.txt: {file.Key} {file.Value}"
+                    $"its SQL is new or another than it was; check it (tests/cockroach-grammar), then note it in {Folder}/sources.txt: {file.Key} {file.Value}"
                 ),
             .. known.Keys.Except(found.Keys).Select(file => $"has no SQL any more: {file}"),
         ]);
@@ -129,9 +133,9 @@ public sealed partial class CockroachStatementsTests
         foreach (var variant in TrainVariant.All)
         {
             foreach (
-                var sql in SqlOf(new TrainStatements(variant))
+                var sql in GetSql(new TrainStatements(variant))
                     .Concat(TrainSchema.Create(variant, Cockroach))
-                    .Concat(TrainSchema.Finish(variant, Cockroach).Select(step => step.Sql))
+                    .Concat(TrainSchema.GetPostLoadSteps(variant, Cockroach).Select(step => step.Sql))
             )
                 yield return sql;
         }
@@ -140,12 +144,14 @@ public sealed partial class CockroachStatementsTests
         yield return TrainSchema.FindType;
         foreach (var autocommit in (bool[])[false, true])
         {
-            foreach (var sql in SqlOf(new FlightsStatements(Cockroach, autocommit)))
+            foreach (var sql in GetSql(new FlightsStatements(Cockroach, autocommit)))
                 yield return sql;
         }
 
         foreach (
-            var sql in FlightsSchema.Create(Cockroach).Concat(FlightsSchema.Finish(Cockroach).Select(step => step.Sql))
+            var sql in FlightsSchema
+                .Create(Cockroach)
+                .Concat(FlightsSchema.GetPostLoadSteps(Cockroach).Select(step => step.Sql))
         )
             yield return sql;
         foreach (
@@ -156,7 +162,7 @@ public sealed partial class CockroachStatementsTests
             yield return (string)field.GetRawConstantValue()!;
     }
 
-    private static IEnumerable<string> SqlOf(object statements) =>
+    private static IEnumerable<string> GetSql(object statements) =>
         statements
             .GetType()
             .GetProperties()
@@ -164,19 +170,19 @@ public sealed partial class CockroachStatementsTests
             .OfType<Statement>()
             .Select(statement => statement.Sql);
 
-    private static string Normalize(string sql) => Spaces().Replace(sql, " ").Trim();
+    private static string Normalize(string sql) => SpacesRegex().Replace(sql, " ").Trim();
 
     private static IEnumerable<string> Literals(string text) =>
-        Literal()
+        LiteralRegex()
             .Matches(text)
             .Select(match => match.Groups["raw"].Success ? match.Groups["raw"].Value : match.Groups["plain"].Value)
-            .Where(literal => Verb().IsMatch(literal));
+            .Where(literal => VerbRegex().IsMatch(literal));
 
-    private static string Mark(string sql) =>
+    private static string Fingerprint(string sql) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Normalize(sql))))[..12];
 
     [GeneratedRegex(@"\s+")]
-    private static partial Regex Spaces();
+    private static partial Regex SpacesRegex();
 
     [GeneratedRegex(
         """
@@ -184,11 +190,11 @@ public sealed partial class CockroachStatementsTests
             """,
         RegexOptions.Singleline | RegexOptions.IgnorePatternWhitespace
     )]
-    private static partial Regex Literal();
+    private static partial Regex LiteralRegex();
 
     [GeneratedRegex(
         @"^\s*(?:with\s+\w+\s+as|select|insert|update|delete|upsert|merge|create|alter|drop|grant|revoke|set|show|reset|discard|deallocate|explain|analyze|vacuum|begin|commit|rollback|comment|listen|unlisten|notify|execute|prepare|truncate|copy)\s+\S",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex Verb();
+    private static partial Regex VerbRegex();
 }

@@ -10,21 +10,21 @@ public sealed class FlightsWorkloadTests
     public void By_default_flights_are_made_changed_and_looked_up_beside_the_updates_of_many()
     {
         FlightsWorkload workload = new();
-        var arguments = WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string>());
+        var arguments = WorkloadArguments.Validate(workload.Arguments, new Dictionary<string, string>());
 
         Assert.Equal(
             ["schedule", "status", "inventory", "price", "generate", "update", "lookup", "search"],
-            ((IWorkload)workload).OperationsOf(arguments)
+            ((IWorkload)workload).GetEnabledOperations(arguments)
         );
         Assert.Equal(
             (10, 90, 75, 25, 64, 100),
             (
-                arguments.Int("schedule_freq"),
-                arguments.Int("status_freq"),
-                arguments.Int("inventory_freq"),
-                arguments.Int("price_freq"),
-                arguments.Int("batch_size"),
-                arguments.Int("delay")
+                arguments.GetInt("schedule_freq"),
+                arguments.GetInt("status_freq"),
+                arguments.GetInt("inventory_freq"),
+                arguments.GetInt("price_freq"),
+                arguments.GetInt("batch_size"),
+                arguments.GetInt("delay")
             )
         );
     }
@@ -33,7 +33,7 @@ public sealed class FlightsWorkloadTests
     public void An_interaction_with_a_frequency_is_an_operation()
     {
         FlightsWorkload workload = new();
-        var arguments = WorkloadArguments.Check(
+        var arguments = WorkloadArguments.Validate(
             workload.Arguments,
             new Dictionary<string, string>
             {
@@ -47,7 +47,7 @@ public sealed class FlightsWorkloadTests
 
         Assert.Equal(
             ["schedule", "status", "inventory", "price", "generate", "lookup"],
-            ((IWorkload)workload).OperationsOf(arguments)
+            ((IWorkload)workload).GetEnabledOperations(arguments)
         );
     }
 
@@ -58,6 +58,6 @@ public sealed class FlightsWorkloadTests
         Assert.Equal("DEPARTED", FlightPhase.Next("BOARDING"));
         Assert.Equal("ARRIVED", FlightPhase.Next("DEPARTED"));
         Assert.Equal("ARRIVED", FlightPhase.Next("ARRIVED"));
-        Assert.Throws<OutsideFailedException>(() => FlightPhase.Next("LOST"));
+        Assert.Throws<ExternalFailureException>(() => FlightPhase.Next("LOST"));
     }
 }

@@ -76,9 +76,9 @@ public sealed class ExpressionTests
     [InlineData("debug(1)", "unknown function debug; available: abs(x), double(x), exp(x), greatest(x, ...)")]
     [InlineData("random(1)", "function random does not take 1 arguments; expected random(from, to)")]
     [InlineData("pi(1)", "function pi does not take 1 arguments; expected pi()")]
-    public void Invalid_expressions_are_refused_with_the_allowed_syntax(string text, string complaint) =>
+    public void Invalid_expressions_are_rejected_with_the_allowed_syntax(string text, string expectedError) =>
         Assert.StartsWith(
-            complaint,
+            expectedError,
             Assert.Throws<ScriptException>(() => ExpressionParser.Parse(text)).Message,
             StringComparison.Ordinal
         );
@@ -102,15 +102,15 @@ public sealed class ExpressionTests
         "random(-9223372036854775807, 9223372036854775806)",
         "random range -9223372036854775807 to 9223372036854775806 is too large"
     )]
-    public void Expressions_without_a_value_are_errors(string text, string complaint) =>
+    public void Expressions_without_a_value_are_errors(string text, string expectedError) =>
         Assert.StartsWith(
-            complaint,
+            expectedError,
             Assert.Throws<ScriptException>(() => Evaluate(text)).Message,
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void Parentheses_without_end_are_refused_and_no_stack_overflows() =>
+    public void Parentheses_without_end_are_rejected_and_no_stack_overflows() =>
         Assert.Contains(
             "more than 100 levels",
             Assert.Throws<ScriptException>(() => ExpressionParser.Parse(new string('(', 100_000))).Message,
@@ -118,7 +118,7 @@ public sealed class ExpressionTests
         );
 
     [Fact]
-    public void Any_text_is_an_expression_or_refused() =>
+    public void Any_text_is_an_expression_or_rejected() =>
         Gen.String[Gen.Char[":a1.e+-*/%(), \trandom_<=>notcsewh|#~"], 0, 30]
             .Seeded()
             .Sample(text =>
@@ -202,15 +202,15 @@ public sealed class ExpressionTests
     {
         foreach (var seed in new[] { 0L, 7, -1 })
         {
-            long[] all = [.. Enumerable.Range(0, size).Select(i => Permutation.Of(i, size, seed))];
+            long[] all = [.. Enumerable.Range(0, size).Select(i => Permutation.Permute(i, size, seed))];
             Assert.Equal(Enumerable.Range(0, size).Select(i => (long)i), all.Order());
-            Assert.Equal(all[^1], Permutation.Of(-1, size, seed));
+            Assert.Equal(all[^1], Permutation.Permute(-1, size, seed));
         }
 
         if (size == 1000)
-            Assert.NotEqual(Permutation.Of(3, size, 1), Permutation.Of(3, size, 2));
-        Assert.InRange(Permutation.Of(long.MinValue, long.MaxValue, 3), 0, long.MaxValue - 1);
+            Assert.NotEqual(Permutation.Permute(3, size, 1), Permutation.Permute(3, size, 2));
+        Assert.InRange(Permutation.Permute(long.MinValue, long.MaxValue, 3), 0, long.MaxValue - 1);
         for (var seed = 0; seed < 20; seed++)
-            Assert.InRange(Permutation.Of(long.MaxValue - 1, long.MaxValue, seed), 0, long.MaxValue - 1);
+            Assert.InRange(Permutation.Permute(long.MaxValue - 1, long.MaxValue, seed), 0, long.MaxValue - 1);
     }
 }

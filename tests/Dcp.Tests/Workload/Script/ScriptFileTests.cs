@@ -39,19 +39,22 @@ public sealed class ScriptFileTests : IDisposable
     [InlineData("utf-8", true, null)]
     [InlineData("utf-16", true, null)]
     [InlineData("utf-16BE", true, null)]
-    public void A_file_in_another_encoding_is_read_right_or_refused_with_its_line(
+    public void A_file_in_another_encoding_is_read_right_or_rejected_with_its_line(
         string encoding,
         bool isMarked,
-        string? complaint
+        string? expectedError
     )
     {
         var to = System.Text.Encoding.GetEncoding(encoding);
         byte[] bytes = [.. isMarked ? to.GetPreamble() : [], .. to.GetBytes("select 1;\r\nselect 'Zürich';\r\n")];
 
-        if (complaint is null)
+        if (expectedError is null)
             Assert.Equal("select 1;\r\nselect 'Zürich';\r\n", TextFile.Decode("a.sql", bytes));
         else
-            Assert.Equal(complaint, Assert.Throws<BadInputException>(() => TextFile.Decode("a.sql", bytes)).Message);
+            Assert.Equal(
+                expectedError,
+                Assert.Throws<BadInputException>(() => TextFile.Decode("a.sql", bytes)).Message
+            );
     }
 
     [Fact]
@@ -65,15 +68,18 @@ public sealed class ScriptFileTests : IDisposable
 
         Assert.Equal(["a", "c", "scale", "random_seed", "txn_pooling"], workload.Arguments.Select(a => a.Name));
         Assert.Equal([null, null, "1"], workload.Arguments.Take(3).Select(a => a.Default));
-        Assert.Equal($"variable :c at {file}:2", workload.Arguments[1].Meaning);
-        var refused = Assert.Throws<BadInputException>(() =>
-            WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string> { ["a"] = "1" })
+        Assert.Equal($"variable :c at {file}:2", workload.Arguments[1].Description);
+        var rejected = Assert.Throws<BadInputException>(() =>
+            WorkloadArguments.Validate(workload.Arguments, new Dictionary<string, string> { ["a"] = "1" })
         );
-        Assert.Equal($"argument c is required: variable :c at {file}:2", refused.Message);
-        refused = Assert.Throws<BadInputException>(() =>
-            WorkloadArguments.Check(workload.Arguments, new Dictionary<string, string> { ["client_id"] = "1" })
+        Assert.Equal($"argument c is required: variable :c at {file}:2", rejected.Message);
+        rejected = Assert.Throws<BadInputException>(() =>
+            WorkloadArguments.Validate(workload.Arguments, new Dictionary<string, string> { ["client_id"] = "1" })
         );
-        Assert.Equal("unknown argument 'client_id'; available: a, c, scale, random_seed, txn_pooling", refused.Message);
+        Assert.Equal(
+            "unknown argument 'client_id'; available: a, c, scale, random_seed, txn_pooling",
+            rejected.Message
+        );
     }
 
     [Theory]
@@ -85,7 +91,7 @@ public sealed class ScriptFileTests : IDisposable
     [InlineData("begin; end; begin; end;", false)]
     [InlineData("begin;\n\\if 1 = 1\nselect 1;\nend;\n\\else\nrollback;\n\\endif", true)]
     [InlineData("\\if 1 = 1\nselect 1;\nselect 2;\n\\endif", false)]
-    public void Only_what_is_one_transaction_can_be_run_again(string text, bool expected) =>
+    public void Only_what_is_one_transaction_can_be_retried(string text, bool expected) =>
         Assert.Equal(expected, ScriptFile.Read(Write("a.sql", text)).IsOneTransaction);
 
     [Fact]
@@ -95,18 +101,18 @@ public sealed class ScriptFileTests : IDisposable
         Directory.CreateDirectory(Path.Combine(_directory, "other"));
         var other = Write("other/a.sql", "select 1;");
 
-        Assert.Equal($"{a}@x: the weight must be between 0 and 1000000", Refused($"{a}@x"));
-        Assert.Equal($"{a}@-1: the weight must be between 0 and 1000000", Refused($"{a}@-1"));
-        Assert.Equal("at least one script must have a weight greater than 0", Refused($"{a}@0"));
+        Assert.Equal($"{a}@x: the weight must be between 0 and 1000000", GetError($"{a}@x"));
+        Assert.Equal($"{a}@-1: the weight must be between 0 and 1000000", GetError($"{a}@-1"));
+        Assert.Equal("at least one script must have a weight greater than 0", GetError($"{a}@0"));
         Assert.Equal(
             $"{other}: the name 'a' is already taken; transactions are named after files",
-            Refused($"{a},{other}")
+            GetError($"{a},{other}")
         );
-        Assert.Equal("none.sql: no such file", Refused("none.sql"));
-        Assert.EndsWith(" (weighted), or a directory", Refused("none.txt"), StringComparison.Ordinal);
+        Assert.Equal("none.sql: no such file", GetError("none.sql"));
+        Assert.EndsWith(" (weighted), or a directory", GetError("none.txt"), StringComparison.Ordinal);
     }
 
-    private static string Refused(string name) =>
+    private static string GetError(string name) =>
         Assert.Throws<BadInputException>(() => WorkloadRegistry.Find(name)).Message;
 
     private string Write(string name, string text)

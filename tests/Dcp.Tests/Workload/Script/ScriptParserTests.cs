@@ -26,7 +26,7 @@ public sealed class ScriptParserTests
         );
 
         Assert.Equal([2, 3, 5, 6, 8, 9, 10], commands.Select(c => c.Line));
-        Assert.Equal(["scale"], commands[0].Uses);
+        Assert.Equal(["scale"], commands[0].RequiredVariables);
         var update = Assert.IsType<ScriptCommand.Sql>(commands[3]);
         Assert.Equal(["delta", "aid"], update.Variables);
         Assert.Equal(
@@ -68,7 +68,7 @@ public sealed class ScriptParserTests
     [InlineData("\\sleep 5ms", 5_000)]
     [InlineData("\\sleep 5 us", 5)]
     [InlineData("\\sleep 1.5 ms", 1_500)]
-    public void A_sleep_is_in_seconds_unless_told(string text, double microseconds)
+    public void A_sleep_is_in_seconds_by_default(string text, double microseconds)
     {
         var sleep = Assert.IsType<ScriptCommand.Sleep>(ScriptParser.Parse("t.sql", text + "\nselect 1;")[0]);
 
@@ -129,9 +129,9 @@ public sealed class ScriptParserTests
     [InlineData("begin;\nbegin;\nend;", "t.sql:2: the transaction that began on line 1 is still open")]
     [InlineData("select 1;\ncommit;", "t.sql:2: there is no transaction in progress to end here")]
     [InlineData("begin;\ncommit and chain;\n", "t.sql:2: AND CHAIN is not allowed")]
-    public void Unsupported_commands_are_refused_with_their_line(string text, string complaint) =>
+    public void Unsupported_commands_are_rejected_with_their_line(string text, string expectedError) =>
         Assert.StartsWith(
-            complaint,
+            expectedError,
             Assert.Throws<BadInputException>(() => ScriptParser.Parse("t.sql", text)).Message,
             StringComparison.Ordinal
         );
@@ -141,7 +141,7 @@ public sealed class ScriptParserTests
         ScriptParser.Parse("t.sql", "begin; savepoint a; rollback to savepoint a; release a; commit and no chain;");
 
     [Fact]
-    public void Any_text_is_a_script_or_refused() =>
+    public void Any_text_is_a_script_or_rejected() =>
         Gen.String[Gen.Char["\\:;'\"$-/*()\n aset1gbcommit"], 0, 60]
             .Seeded()
             .Sample(text =>

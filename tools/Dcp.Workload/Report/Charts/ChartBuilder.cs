@@ -8,41 +8,45 @@ internal static class ChartBuilder
 {
     // Older result files record a skipped transaction as taking a few microseconds. No database responds that fast, and
     // such values would stretch the axis by orders of magnitude.
-    private const double LeftOutMs = 0.01;
+    private const double SkippedThresholdMs = 0.01;
 
     private static readonly (string Name, Func<OperationResult, double> Value)[] Percentiles =
     [
-        ("p50", one => one.P50Ms),
-        ("p90", one => one.P90Ms),
-        ("p95", one => one.P95Ms),
-        ("p99", one => one.P99Ms),
-        ("max", one => one.MaxMs),
+        ("p50", item => item.P50Ms),
+        ("p90", item => item.P90Ms),
+        ("p95", item => item.P95Ms),
+        ("p99", item => item.P99Ms),
+        ("max", item => item.MaxMs),
     ];
 
     /// <summary>Charts of the clients' throughput and latencies in each second.</summary>
-    public static IReadOnlyList<Chart> OfClients(RunGroup group)
+    public static IReadOnlyList<Chart> CreateClientCharts(RunGroup group)
     {
-        List<Chart> charts = [Counts(group), Latencies(group, RunGroup.CycleId, "Cycle latency")];
-        if (BusiestOperation(group) is { } operation)
-            charts.Add(Latencies(group, operation, $"Latency of {operation}"));
-        ChartForm pool = new(
+        List<Chart> charts =
+        [
+            CreateThroughputChart(group),
+            CreateLatencyChart(group, RunGroup.CycleId, "Cycle latency"),
+        ];
+        if (FindBusiestOperation(group) is { } operation)
+            charts.Add(CreateLatencyChart(group, operation, $"Latency of {operation}"));
+        ChartVariant pool = new(
             "from SHOW POOLS on the pooler's admin console",
             "",
             new ChartLine(MetricTable.PoolerClientsActive, "active or idle", "strong"),
             new ChartLine(MetricTable.PoolerClientsWaiting, "waiting for a connection", "middle")
         );
-        charts.Add(Sampled(group, "pool", "Pooler clients", pool));
-        return [.. charts.Where(HasFigures)];
+        charts.Add(CreateSampledChart(group, "pool", "Pooler clients", pool));
+        return [.. charts.Where(HasData)];
     }
 
     /// <summary>
     /// The eighteen database charts, each with data or with the reason why it has none, and a chart of PostgreSQL's
     /// wait events.
     /// </summary>
-    public static IReadOnlyList<Chart> OfDatabase(RunGroup group)
+    public static IReadOnlyList<Chart> CreateDatabaseCharts(RunGroup group)
     {
-        List<Chart> charts = [.. DatabaseCharts.All.Select(chart => OfDatabase(group, chart))];
-        ChartForm waits = new(
+        List<Chart> charts = [.. DatabaseCharts.All.Select(chart => CreateDatabaseCharts(group, chart))];
+        ChartVariant waits = new(
             "pg_stat_activity by wait_event_type: none (running or waiting for a CPU), IO, LWLock, Lock, other",
             "",
             new ChartLine(MetricTable.WaitsNone, "no wait event", "strong"),
@@ -54,14 +58,14 @@ internal static class ChartBuilder
         {
             Stacked = true,
         };
-        var chart = Sampled(group, "waits", "Wait events of active sessions", waits);
-        if (HasFigures(chart))
+        var chart = CreateSampledChart(group, "waits", "Wait events of active sessions", waits);
+        if (HasData(chart))
             charts.Add(chart);
         return charts;
     }
 
     /// <summary>A panel for each operation, with a line for each target.</summary>
-    public static Chart OfPercentiles(RunGroup group)
+    public static Chart CreatePercentileChart(RunGroup group)
     {
         Panel[] panels =
         [
@@ -69,7 +73,12 @@ internal static class ChartBuilder
             where operation.Count > 0 && operation.MaxMs > 0
             orderby operation.Id == RunGroup.CycleId ? 0 : 1
             let series = @group.Targets.Select(target => Line(target, operation.Id)).OfType<Series>().ToArray()
-            select new Panel(RunGroup.Display(operation.Id), "", $"latency of {operation.Id} by percentile", series),
+            select new Panel(
+                RunGroup.GetDisplayName(operation.Id),
+                "",
+                $"latency of {operation.Id} by percentile",
+                series
+            ),
         ];
         return new Chart(
             "percentiles",
@@ -79,22 +88,24 @@ internal static class ChartBuilder
             "ms",
             false,
             panels,
-            [.. Percentiles.Select(one => one.Name)]
+            [.. Percentiles.Select(item => item.Name)]
         );
 
         static Series? Line(TargetRuns target, string id) =>
-            target.Operations.FirstOrDefault(one => one.Id == id) is not { } operation
+            target.Operations.FirstOrDefault(item => item.Id == id) is not { } operation
                 ? null
                 : new Series(
                     target.Label,
-                    target.Role,
+                    target.CssClass,
                     [
                         .. Percentiles.Select(
-                            (one, index) =>
+                            (item, index) =>
                                 new double?[]
                                 {
                                     index,
-                                    one.Value(operation) >= LeftOutMs ? PanelMaker.Round(one.Value(operation)) : null,
+                                    item.Value(operation) >= SkippedThresholdMs
+                                        ? PanelBuilder.Round(item.Value(operation))
+                                        : null,
                                 }
                         ),
                     ]
@@ -102,12 +113,12 @@ internal static class ChartBuilder
     }
 
     /// <summary>The breakdown of the mean cycle time; null if no run has cycles.</summary>
-    public static Chart? OfTime(RunGroup group)
+    public static Chart? CreateTimeChart(RunGroup group)
     {
         (TargetRuns Target, TimeParts Parts)[] all =
         [
             .. from target in @group.Targets
-            let known = TimeParts.Of(target.Typical)
+            let known = TimeParts.From(target.MedianRun)
             where known is not null
             select (target, known),
         ];
@@ -115,19 +126,19 @@ internal static class ChartBuilder
             return null;
         (string Name, string Tone, Func<TimeParts, double?> Value)[] parts =
         [
-            ("think time", "rest", one => one.Pause),
-            ("pool wait", "w3", one => one.PoolWait),
-            ("execution", "w1", one => one.Execution),
-            ("commit", "w2", one => one.Commit),
-            ("network, scheduling, client", "w4", one => one.Rest),
-            ("connecting", "pooler", one => one.Connect),
+            ("think time", "rest", item => item.Pause),
+            ("pool wait", "w3", item => item.PoolWait),
+            ("execution", "w1", item => item.Execution),
+            ("commit", "w2", item => item.Commit),
+            ("network, scheduling, client", "w4", item => item.Rest),
+            ("connecting", "pooler", item => item.Connect),
         ];
         Series[] series =
         [
             .. from part in parts
             let points = all.Select(
-                    (one, index) =>
-                        new double?[] { index, part.Value(one.Parts) is { } ms ? PanelMaker.Round(ms) : null }
+                    (item, index) =>
+                        new double?[] { index, part.Value(item.Parts) is { } ms ? PanelBuilder.Round(ms) : null }
                 )
                 .ToArray()
             where points.Any(point => point[1] > 0)
@@ -141,24 +152,24 @@ internal static class ChartBuilder
             "ms",
             true,
             [new Panel("", "", "breakdown of the mean cycle time; the values are in the table", series)],
-            [.. all.Select(one => one.Target.Label)]
+            [.. all.Select(item => item.Target.Label)]
         );
     }
 
-    private static Chart OfDatabase(RunGroup group, DatabaseChart chart)
+    private static Chart CreateDatabaseCharts(RunGroup group, DatabaseChart chart)
     {
-        ChartForm[] forms = group.IsCockroach ? [chart.Cockroach] : [.. chart.Postgres];
-        var form = forms.FirstOrDefault(one =>
-            one.Lines.Any(line => group.Targets.Any(target => PanelMaker.Has(target.Typical, line.Metric)))
+        ChartVariant[] variants = group.IsCockroach ? [chart.Cockroach] : [.. chart.Postgres];
+        var variant = variants.FirstOrDefault(item =>
+            item.Lines.Any(line => group.Targets.Any(target => PanelBuilder.HasMetric(target.MedianRun, line.Metric)))
         );
-        if (form is null && IsIdle(group, chart))
-            return Sampled(group, chart.Id, chart.Title, forms[0], isIdle: true);
-        if (form is not null)
-            return Sampled(group, chart.Id, chart.Title, form);
+        if (variant is null && IsIdle(group, chart))
+            return CreateSampledChart(group, chart.Id, chart.Title, variants[0], isIdle: true);
+        if (variant is not null)
+            return CreateSampledChart(group, chart.Id, chart.Title, variant);
         var reason =
-            forms.Length == 0 ? $"not available on PostgreSQL: {chart.Needs}"
+            variants.Length == 0 ? $"not available on PostgreSQL: {chart.Prerequisite}"
             : group.IsCockroach ? $"not in the node's metrics: {chart.Cockroach.Note}"
-            : $"no data: {chart.Needs}";
+            : $"no data: {chart.Prerequisite}";
         return new Chart(chart.Id, chart.Title, ChartKind.Time, "", "", false, [], Missing: reason);
     }
 
@@ -167,32 +178,44 @@ internal static class ChartBuilder
     /// </summary>
     private static bool IsIdle(RunGroup group, DatabaseChart chart) =>
         !group.IsCockroach
-        && chart.Needs.StartsWith("needs track_", StringComparison.Ordinal)
+        && chart.Prerequisite.StartsWith("needs track_", StringComparison.Ordinal)
         && group.Targets.All(target =>
-            target.Typical.Options.GetValueOrDefault("server", "").Split(", ").Contains(chart.Needs["needs ".Length..])
+            target
+                .MedianRun.Options.GetValueOrDefault("server", "")
+                .Split(", ")
+                .Contains(chart.Prerequisite["needs ".Length..])
         );
 
     /// <summary>
     /// If a metric is missing from one run but present in another, the first had no activity and is shown as zero.
     /// </summary>
-    private static Chart Sampled(RunGroup group, string id, string title, ChartForm form, bool isIdle = false)
+    private static Chart CreateSampledChart(
+        RunGroup group,
+        string id,
+        string title,
+        ChartVariant variant,
+        bool isIdle = false
+    )
     {
         var isMeasured =
-            isIdle || form.Lines.Any(line => group.Targets.Any(target => PanelMaker.Has(target.Typical, line.Metric)));
+            isIdle
+            || variant.Lines.Any(line =>
+                group.Targets.Any(target => PanelBuilder.HasMetric(target.MedianRun, line.Metric))
+            );
         return new(
             id,
             title,
             ChartKind.Time,
-            form.Note,
-            form.Unit,
-            form.Stacked,
-            [.. group.Targets.Select(target => PanelMaker.FromSamples(target, form.Lines, isMeasured))]
+            variant.Note,
+            variant.Unit,
+            variant.Stacked,
+            [.. group.Targets.Select(target => PanelBuilder.FromSamples(target, variant.Lines, isMeasured))]
         );
     }
 
-    private static bool HasFigures(Chart chart) => chart.Panels.Any(panel => panel.Series.Count > 0);
+    private static bool HasData(Chart chart) => chart.Panels.Any(panel => panel.Series.Count > 0);
 
-    private static Chart Counts(RunGroup group)
+    private static Chart CreateThroughputChart(RunGroup group)
     {
         return new Chart(
             "cycles",
@@ -201,30 +224,30 @@ internal static class ChartBuilder
             "counted on completion",
             "/s",
             false,
-            [.. group.Targets.Select(MakePanel)]
+            [.. group.Targets.Select(CreatePanel)]
         );
 
-        static Panel MakePanel(TargetRuns target)
+        static Panel CreatePanel(TargetRuns target)
         {
             var counts = target
-                .Typical.Timeline.Where(point => point.Operation == RunGroup.CycleId)
+                .MedianRun.Timeline.Where(point => point.Operation == RunGroup.CycleId)
                 .ToDictionary(point => point.Second, point => point.Count);
             if (counts.Count == 0)
-                return PanelMaker.Make(target, []);
+                return PanelBuilder.Create(target, []);
 
             // A second without a completed cycle is a zero, not a gap. The last second is usually incomplete and would
             // look like a drop.
-            var end = Math.Max(1, Math.Min(counts.Keys.Max() + 1, (int)RunFigures.Seconds(target.Typical)));
+            var end = Math.Max(1, Math.Min(counts.Keys.Max() + 1, (int)RunMetrics.Seconds(target.MedianRun)));
             List<double?[]> points =
             [
                 .. from second in Enumerable.Range(0, end)
                 select new double?[] { second, counts.GetValueOrDefault(second) },
             ];
-            return PanelMaker.Make(target, [new Series("cycles", "strong", points)]);
+            return PanelBuilder.Create(target, [new Series("cycles", "strong", points)]);
         }
     }
 
-    private static Chart Latencies(RunGroup group, string operation, string title)
+    private static Chart CreateLatencyChart(RunGroup group, string operation, string title)
     {
         var id = operation == RunGroup.CycleId ? "cycle" : "operation";
         return new Chart(
@@ -234,21 +257,21 @@ internal static class ChartBuilder
             "by the second in which they completed",
             "ms",
             false,
-            [.. group.Targets.Select(MakePanel)]
+            [.. group.Targets.Select(CreatePanel)]
         );
 
-        Panel MakePanel(TargetRuns target)
+        Panel CreatePanel(TargetRuns target)
         {
             TimelinePoint[] points =
             [
-                .. from point in target.Typical.Timeline
+                .. from point in target.MedianRun.Timeline
                 where point.Operation == operation && point.Count > 0
                 orderby point.Second
                 select point,
             ];
             return points.Length == 0
-                ? PanelMaker.Make(target, [])
-                : PanelMaker.Make(
+                ? PanelBuilder.Create(target, [])
+                : PanelBuilder.Create(
                     target,
                     [
                         new Series("p50", "strong", Pick(point => point.P50Ms)),
@@ -258,12 +281,12 @@ internal static class ChartBuilder
                 );
 
             List<double?[]> Pick(Func<TimelinePoint, double> value) =>
-                [.. points.Select(point => new double?[] { point.Second, PanelMaker.Round(value(point)) })];
+                [.. points.Select(point => new double?[] { point.Second, PanelBuilder.Round(value(point)) })];
         }
     }
 
     /// <summary>The operation on which the clients spent most time.</summary>
-    private static string? BusiestOperation(RunGroup group) =>
+    private static string? FindBusiestOperation(RunGroup group) =>
         group
             .Baseline.Operations.Where(operation => operation.Id != RunGroup.CycleId && operation.Count > 0)
             .MaxBy(operation => operation.Count * operation.MeanMs)

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Report.Charts;
 /// <summary>Charts that are not time series: by number of clients, and by percentile at a fixed rate.</summary>
 internal static class CurveCharts
 {
-    public static Chart OfClients(RunGroup group, Curve curve)
+    public static Chart CreateClientsChart(RunGroup group, ThroughputCurve curve)
     {
         return new Chart(
             "clients",
@@ -16,44 +16,44 @@ internal static class CurveCharts
             "",
             false,
             [
-                Panel("Cycles per second", run => RunFigures.CyclesPerSecond(run), isLogarithmic: false),
-                Panel("Cycle latency, p99 (ms)", run => RunFigures.Cycle(run)?.P99Ms, isLogarithmic: true),
+                Panel("Cycles per second", run => RunMetrics.CyclesPerSecond(run), isLogarithmic: false),
+                Panel("Cycle latency, p99 (ms)", run => RunMetrics.Cycle(run)?.P99Ms, isLogarithmic: true),
             ],
             [.. curve.Levels.Select(level => Numbers.Whole(level.Baseline.Rounds[0].Connections))]
         );
 
-        Panel Panel(string title, Func<RunResult, double?> figure, bool isLogarithmic) =>
+        Panel Panel(string title, Func<RunResult, double?> selector, bool isLogarithmic) =>
             new(
                 title,
                 "",
                 $"{title} by number of clients; the values are in the tables",
-                [.. group.Targets.Select(target => Line(target, figure))]
+                [.. group.Targets.Select(target => Line(target, selector))]
             )
             {
                 IsLogarithmic = isLogarithmic,
             };
 
-        Series Line(TargetRuns target, Func<RunResult, double?> figure) =>
+        Series Line(TargetRuns target, Func<RunResult, double?> selector) =>
             new(
                 target.Label,
-                target.Role,
+                target.CssClass,
                 [
                     .. curve.Levels.Select(
                         (level, index) =>
                             new double?[]
                             {
                                 index,
-                                Curve.At(level, target)?.Of(figure) is { Median: > 0 } known
-                                    ? PanelMaker.Round(known.Median)
+                                ThroughputCurve.FindRuns(level, target)?.GetStats(selector) is { Median: > 0 } stats
+                                    ? PanelBuilder.Round(stats.Median)
                                     : null,
                             }
                     ),
                 ],
-                curve.Bend(target)
+                curve.FindKnee(target)
             );
     }
 
-    public static Chart OfRate(RunGroup group) =>
+    public static Chart CreateRateChart(RunGroup group) =>
         new(
             "rate",
             "Latency by percentile",
@@ -69,15 +69,16 @@ internal static class CurveCharts
                     [
                         .. group.Targets.Select(target => new Series(
                             target.Label,
-                            target.Role,
+                            target.CssClass,
                             [
                                 .. FixedRate.Percentiles.Select(
-                                    (one, index) =>
+                                    (entry, index) =>
                                         new double?[]
                                         {
                                             index,
-                                            target.Of(run => FixedRate.Ms(run, one.Percentile)) is { Median: > 0 } known
-                                                ? PanelMaker.Round(known.Median)
+                                            target.GetStats(run => FixedRate.GetPercentileMs(run, entry.Percentile))
+                                                is { Median: > 0 } stats
+                                                ? PanelBuilder.Round(stats.Median)
                                                 : null,
                                         }
                                 ),
@@ -89,6 +90,6 @@ internal static class CurveCharts
                     IsLogarithmic = true,
                 },
             ],
-            [.. FixedRate.Percentiles.Select(one => one.Name)]
+            [.. FixedRate.Percentiles.Select(entry => entry.Name)]
         );
 }

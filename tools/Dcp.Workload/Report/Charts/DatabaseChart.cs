@@ -2,18 +2,18 @@ namespace Dcp.Workload.Report.Charts;
 
 /// <summary>A database chart, with its definition for each database product.</summary>
 /// <param name="Postgres">The equivalents on PostgreSQL; empty if there are none.</param>
-/// <param name="Needs">The prerequisite for having data, or the reason why PostgreSQL has no equivalent.</param>
+/// <param name="Prerequisite">The prerequisite for having data, or the reason why PostgreSQL has no equivalent.</param>
 internal sealed record DatabaseChart(
     string Id,
     string Title,
-    ChartForm Cockroach,
-    IReadOnlyList<ChartForm> Postgres,
-    string Needs
+    ChartVariant Cockroach,
+    IReadOnlyList<ChartVariant> Postgres,
+    string Prerequisite
 );
 
 /// <summary>A set of metrics that can fill a chart. The first set that has data is used.</summary>
 /// <param name="Note">The exact meaning and source of the data.</param>
-internal sealed record ChartForm(string Note, string Unit, params IReadOnlyList<ChartLine> Lines)
+internal sealed record ChartVariant(string Note, string Unit, params IReadOnlyList<ChartLine> Lines)
 {
     public bool Stacked { get; init; }
 }

@@ -8,8 +8,8 @@ namespace Dcp.Workload.Report.Charts;
 /// </summary>
 internal static class DatabaseCharts
 {
-    private const string OwnHost = "needs the database to run on the same host as the load generator";
-    private const string Timing = "needs track_io_timing = on";
+    private const string NeedsLocalDatabase = "needs the database to run on the same host as the load generator";
+    private const string NeedsIoTiming = "needs track_io_timing = on";
 
     private static readonly ChartLine[] Cpu =
     [
@@ -60,7 +60,7 @@ internal static class DatabaseCharts
             "CPU percent",
             new("sys_cpu_combined_percent_normalized; percent of all cores", "%", Cpu) { Stacked = true },
             [new("percent of all cores, by process (/proc/PID/stat)", "%", Cpu) { Stacked = true }],
-            OwnHost
+            NeedsLocalDatabase
         ),
         new(
             "memory",
@@ -81,7 +81,7 @@ internal static class DatabaseCharts
                     new ChartLine(MetricTable.PoolerMemory, "pooler", "pooler")
                 ),
             ],
-            OwnHost
+            NeedsLocalDatabase
         ),
         new(
             "read-iops",
@@ -96,7 +96,7 @@ internal static class DatabaseCharts
                     new ChartLine(MetricTable.BlockReads, "blocks, including page cache hits", "middle")
                 ),
             ],
-            OwnHost
+            NeedsLocalDatabase
         ),
         new(
             "write-iops",
@@ -111,7 +111,7 @@ internal static class DatabaseCharts
                     new ChartLine(MetricTable.BlockWrites, "blocks and WAL", "middle")
                 ),
             ],
-            OwnHost
+            NeedsLocalDatabase
         ),
         new(
             "sessions",
@@ -188,7 +188,7 @@ internal static class DatabaseCharts
                     Line(MetricTable.BlockRead, "mean")
                 ),
             ],
-            Timing
+            NeedsIoTiming
         ),
         new(
             "sql-memory",
@@ -251,10 +251,10 @@ internal static class DatabaseCharts
                 new(
                     "PostgreSQL equivalent: active sessions in excess of the number of cores",
                     "",
-                    Line(MetricTable.BeyondCores, "excess sessions")
+                    Line(MetricTable.SessionsBeyondCores, "excess sessions")
                 ),
             ],
-            OwnHost
+            NeedsLocalDatabase
         ),
         new(
             "io-tokens",
@@ -289,7 +289,7 @@ internal static class DatabaseCharts
                     Line(MetricTable.RunQueue, "waiting")
                 ),
             ],
-            OwnHost
+            NeedsLocalDatabase
         ),
         new(
             "scheduling",
@@ -306,7 +306,7 @@ internal static class DatabaseCharts
                     Line(MetricTable.SchedulingMean, "mean")
                 ),
             ],
-            OwnHost
+            NeedsLocalDatabase
         ),
     ];
 

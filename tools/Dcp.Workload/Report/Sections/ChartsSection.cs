@@ -7,9 +7,9 @@ namespace Dcp.Workload.Report.Sections;
 internal static class ChartsSection
 {
     /// <summary>Time series measured by the clients.</summary>
-    public static Section? OfClients(RunGroup group, string id)
+    public static Section? CreateForClients(RunGroup group, string id)
     {
-        var charts = ChartBuilder.OfClients(group);
+        var charts = ChartBuilder.CreateClientCharts(group);
         return charts.Count == 0
             ? null
             : new Section(
@@ -23,13 +23,13 @@ internal static class ChartsSection
     }
 
     /// <summary>Charts of the database's metrics over the same time.</summary>
-    public static Section OfDatabase(RunGroup group, string id)
+    public static Section CreateForDatabase(RunGroup group, string id)
     {
-        var isSampled = group.Targets.Any(target => target.Typical.Samples.Count > 0);
+        var isSampled = group.Targets.Any(target => target.MedianRun.Samples.Count > 0);
         return new Section(
             "Database metrics",
             isSampled ? "sessions, CPU, memory, disk, locks and commits" : "not sampled",
-            isSampled ? Charts(group, id) : Hint
+            isSampled ? RenderCharts(group, id) : NotSampledHint
         );
     }
 
@@ -41,23 +41,23 @@ internal static class ChartsSection
         ChartSet set = new(Math.Ceiling(group.Seconds), [.. charts.Where(chart => chart.Missing is null)]);
         var json = Html.Raw(JsonSerializer.Serialize(set, ChartJson.Default.ChartSet));
         return $"""
-            {charts.Select(chart => Row(chart, id))}
+            {charts.Select(chart => RenderRow(chart, id))}
             <script type="application/json" class="charts" data-group="{id}">{json}</script>
             """;
     }
 
-    private static Html Hint =>
+    private static Html NotSampledHint =>
         $"""
             <p class="note">The database was not sampled during these runs.
             <code>dcp workload run … --sample URI</code> samples it once a second over a direct connection.</p>
             """;
 
-    private static Html Charts(RunGroup group, string id) =>
+    private static Html RenderCharts(RunGroup group, string id) =>
         $"""
         <p class="note">Sampled once a second. {(group.IsCockroach
             ? "The metrics come from the node's _status/vars."
             : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {Intro(group)}</p>
-        {Render(ChartBuilder.OfDatabase(group), group, id)}
+        {Render(ChartBuilder.CreateDatabaseCharts(group), group, id)}
         """;
 
     private static string Intro(RunGroup group)
@@ -68,23 +68,23 @@ internal static class ChartsSection
             : $"Time is in seconds from the start of the run.{rounds}";
     }
 
-    private static Html Row(Chart chart, string id) =>
+    private static Html RenderRow(Chart chart, string id) =>
         chart.Missing is { } reason
             ? (Html)$"""<div class="row missing"><b>{chart.Title}</b> <span class="note">{reason}</span></div>"""
             : (Html)
                 $"""
-                    <figure class="row {chart.Kind}"><figcaption><b>{chart.Title}</b>{Unit(
+                    <figure class="row {chart.Kind}"><figcaption><b>{chart.Title}</b>{RenderUnit(
                         chart
                     )} <span class="note">{chart.Note}</span></figcaption>
                     <div class="panels n{Math.Min(3, chart.Panels.Count)}">{chart.Panels.Select(
-                        (panel, index) => Panel(panel, $"{id}-{chart.Id}-{index}")
+                        (panel, index) => RenderPanel(panel, $"{id}-{chart.Id}-{index}")
                     )}</div></figure>
                     """;
 
-    private static Html Unit(Chart chart) =>
+    private static Html RenderUnit(Chart chart) =>
         chart.Unit.Length == 0 ? Html.Empty : (Html)$""" <span class="unit">{chart.Unit}</span>""";
 
-    private static Html Panel(Panel panel, string id)
+    private static Html RenderPanel(Panel panel, string id)
     {
         var head = panel.Title.Length == 0 ? Html.Empty : (Html)$"""<p class="run {panel.Role}">{panel.Title}</p>""";
         return panel.Series.Count == 0

@@ -7,17 +7,17 @@ namespace Dcp.Workload.Report.Sections;
 /// <summary>Latency by operation and target, with one table each for mean, p95, p99 and maximum.</summary>
 internal static class ComparisonSection
 {
-    private static readonly Func<OperationResult, double> Longest = one => one.MaxMs;
+    private static readonly Func<OperationResult, double> MaxLatency = item => item.MaxMs;
 
     private static readonly (string Title, Func<OperationResult, double> Value)[] Tables =
     [
-        ("Mean", one => one.MeanMs),
-        ("p95", one => one.P95Ms),
-        ("p99", one => one.P99Ms),
-        ("Maximum", Longest),
+        ("Mean", item => item.MeanMs),
+        ("p95", item => item.P95Ms),
+        ("p99", item => item.P99Ms),
+        ("Maximum", MaxLatency),
     ];
 
-    public static Section? Make(RunGroup group, string id)
+    public static Section? Create(RunGroup group, string id)
     {
         if (!group.IsComparison)
             return null;
@@ -33,52 +33,57 @@ internal static class ComparisonSection
             A difference is shown only if it is statistically significant and exceeds the variation between identical
             runs.{rounds}{skipped}</p>
             <div class="tables n{Math.Min(3, group.Targets.Count)}">{Tables.Select(table =>
-                Table(group, table.Title, table.Value)
+                RenderTable(group, table.Title, table.Value)
             )}</div>
-            {ChartsSection.Render([ChartBuilder.OfPercentiles(group)], group, id)}
+            {ChartsSection.Render([ChartBuilder.CreatePercentileChart(group)], group, id)}
             """
         );
     }
 
-    private static Html Table(RunGroup group, string title, Func<OperationResult, double> value)
+    private static Html RenderTable(RunGroup group, string title, Func<OperationResult, double> value)
     {
         IEnumerable<string> operations = group
-            .Baseline.Operations.Select(one => one.Id)
-            .OrderBy(one => one == RunGroup.CycleId ? 0 : 1);
+            .Baseline.Operations.Select(item => item.Id)
+            .OrderBy(item => item == RunGroup.CycleId ? 0 : 1);
         return $"""
             <div class="wide"><table class="comparison">
             <caption>{title}</caption>
-            <thead><tr><th>Operation</th><th class="{group.Baseline.Role}">{group.Baseline.Label}</th>{group.Others.Select(
-                Heads
+            <thead><tr><th>Operation</th><th class="{group.Baseline.CssClass}">{group.Baseline.Label}</th>{group.Others.Select(
+                RenderHeadings
             )}</tr></thead>
-            <tbody>{operations.Select(operation => Row(group, operation, value))}</tbody>
+            <tbody>{operations.Select(operation => RenderRow(group, operation, value))}</tbody>
             </table></div>
             """;
     }
 
-    private static Html Heads(TargetRuns other) =>
-        $"""<th class="{other.Role}">{other.Label}</th><th>Difference</th>""";
+    private static Html RenderHeadings(TargetRuns other) =>
+        $"""<th class="{other.CssClass}">{other.Label}</th><th>Difference</th>""";
 
-    private static Html Row(RunGroup group, string operation, Func<OperationResult, double> value)
+    private static Html RenderRow(RunGroup group, string operation, Func<OperationResult, double> value)
     {
-        var before = group.Baseline.Of(operation, value);
+        var before = group.Baseline.GetStats(operation, value);
         return $"""
-            <tr><th scope="row">{RunGroup.Display(operation)}</th><td>{Page.Cell(
+            <tr><th scope="row">{RunGroup.GetDisplayName(operation)}</th><td>{ReportPage.RenderCell(
                 before,
                 Numbers.Short
-            )}</td>{group.Others.Select(other => Cells(group, other, operation, value))}</tr>
+            )}</td>{group.Others.Select(other => RenderCells(group, other, operation, value))}</tr>
 
             """;
     }
 
-    private static Html Cells(RunGroup group, TargetRuns other, string operation, Func<OperationResult, double> value)
+    private static Html RenderCells(
+        RunGroup group,
+        TargetRuns other,
+        string operation,
+        Func<OperationResult, double> value
+    )
     {
         // The maximum is a single sample, so it is too noisy to compare.
-        var change = value != Longest ? group.Compare(other, operation, value) : null;
+        var change = value != MaxLatency ? group.Compare(other, operation, value) : null;
         return $"""
-            <td>{Page.Cell(other.Of(operation, value), Numbers.Short)}</td><td class="change {Page.ClassOf(
-                change?.Verdict(isLessBetter: true) ?? Verdict.Same
-            )}">{change?.OfTime() ?? "–"}</td>
+            <td>{ReportPage.RenderCell(other.GetStats(operation, value), Numbers.Short)}</td><td class="change {ReportPage.GetCssClass(
+                change?.GetVerdict(isLessBetter: true) ?? Verdict.Same
+            )}">{change?.DescribeTime() ?? "–"}</td>
             """;
     }
 }

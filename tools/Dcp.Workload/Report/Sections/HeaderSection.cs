@@ -13,16 +13,16 @@ internal static class HeaderSection
             <header>
             <p class="kicker">Workload <b>{group.Workload}</b> · {first.ServerVersion} · {Numbers.Time(
                 first.StartTime
-            )}{Rounds(group)}</p>
+            )}{DescribeRounds(group)}</p>
             <h1>{Title(group)}</h1>
             <p class="note">A <b>cycle</b> is one iteration of the workload by one client: its transactions and any
             think time. Throughput is measured in cycles per second.</p>
-            {Failures(group)}{Results(group)}{Warning(group)}{group.Others.Select(other => (Html)$"""<div class="tiles">{Tiles(
+            {RenderFailures(group)}{RenderResults(group)}{RenderWarning(group)}{group.Others.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
                 group,
                 other
             )}</div>""")}
             <p class="limits">{string.Join(' ', Caveats(group))}</p>
-            {group.Others.SelectMany(other => Findings.Notes(group, other)).Select(note =>
+            {group.Others.SelectMany(other => Findings.GetNotes(group, other)).Select(note =>
                 (Html)$"""<p class="finding">{note}</p>"""
             )}
             </header>
@@ -31,27 +31,30 @@ internal static class HeaderSection
 
     private static string Title(RunGroup group)
     {
-        string[] ways = [.. group.Targets.Select(target => target.Way)];
+        string[] phrases = [.. group.Targets.Select(target => target.Phrase)];
         var connections = Numbers.Count(group.Baseline.Rounds[0].Connections, "connection");
-        return ways.Length == 1
-            ? $"{connections} {ways[0]}"
-            : $"{connections}, {string.Join(", ", ways[..^1])} and {ways[^1]}";
+        return phrases.Length == 1
+            ? $"{connections} {phrases[0]}"
+            : $"{connections}, {string.Join(", ", phrases[..^1])} and {phrases[^1]}";
     }
 
-    private static IEnumerable<Html> Results(RunGroup group) =>
+    private static IEnumerable<Html> RenderResults(RunGroup group) =>
         group.Others.Select(other =>
             (Html)
                 $"""
-                    <p class="lead">{Findings.Result(group, other) ?? Findings.Headline(group, other)}</p>
+                    <p class="lead">{Findings.DescribeResult(group, other) ?? Findings.Headline(group, other)}</p>
 
                     """
         );
 
     private static IEnumerable<string> Caveats(RunGroup group) =>
-        [.. Limits.Sentences(group), .. group.IsComparison ? new[] { Findings.Control(group) }.OfType<string>() : []];
+        [
+            .. RunValidity.GetFindings(group),
+            .. group.IsComparison ? new[] { Findings.DescribeNoise(group) }.OfType<string>() : [],
+        ];
 
-    private static Html Failures(RunGroup group) =>
-        Findings.Failures(group) is { } failures
+    private static Html RenderFailures(RunGroup group) =>
+        Findings.DescribeFailures(group) is { } failures
             ? (Html)
                 $"""
                     <p class="failures">{failures}</p>
@@ -59,12 +62,12 @@ internal static class HeaderSection
                     """
             : Html.Empty;
 
-    private static string Rounds(RunGroup group) =>
+    private static string DescribeRounds(RunGroup group) =>
         group.HasRounds ? $" · medians of {group.Targets.Max(target => target.Rounds.Count)} rounds" : "";
 
-    private static Html Warning(RunGroup group)
+    private static Html RenderWarning(RunGroup group)
     {
-        var differences = group.Differences();
+        var differences = group.GetDifferences();
         if (differences.Count == 0)
             return Html.Empty;
         var isPartial = group.Runs.Any(run => run.Partial is not null);
@@ -80,23 +83,23 @@ internal static class HeaderSection
             """;
     }
 
-    private static IEnumerable<Html> Tiles(RunGroup group, TargetRuns other)
+    private static IEnumerable<Html> RenderTiles(RunGroup group, TargetRuns other)
     {
         IEnumerable<Html?> tiles =
         [
-            Tile("Cycles per second", run => RunFigures.CyclesPerSecond(run), Numbers.Short, isTime: false, false),
-            Tile("Cycle latency, mean", run => RunFigures.Cycle(run)?.MeanMs, Numbers.Latency),
-            Tile("Cycle latency, p99", run => RunFigures.Cycle(run)?.P99Ms, Numbers.Latency),
+            Tile("Cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Short, isTime: false, false),
+            Tile("Cycle latency, mean", run => RunMetrics.Cycle(run)?.MeanMs, Numbers.Latency),
+            Tile("Cycle latency, p99", run => RunMetrics.Cycle(run)?.P99Ms, Numbers.Latency),
             Tile("First cycle (cold start), p95", run => run.First?.P95Ms, Numbers.Latency),
             Tile(
                 "Database sessions, peak",
-                run => RunFigures.Highest(run, MetricTable.OpenSessions),
+                run => RunMetrics.Peak(run, MetricTable.OpenSessions),
                 Numbers.Whole,
                 isTime: false
             ),
             Tile(
                 "Database memory, peak",
-                run => RunFigures.Highest(run, MetricTable.DatabaseMemory),
+                run => RunMetrics.Peak(run, MetricTable.DatabaseMemory),
                 value => $"{Numbers.Whole(value)} MB",
                 isTime: false
             ),
@@ -105,22 +108,22 @@ internal static class HeaderSection
 
         Html? Tile(
             string what,
-            Func<Results.RunResult, double?> figure,
+            Func<Results.RunResult, double?> metric,
             Func<double, string> text,
             bool isTime = true,
             bool isLessBetter = true
         )
         {
-            if (group.Baseline.Of(figure) is not { } before || other.Of(figure) is not { } after)
+            if (group.Baseline.GetStats(metric) is not { } before || other.GetStats(metric) is not { } after)
                 return null;
-            var change = group.Compare(other, figure);
-            var words = isTime ? change?.OfTime() : change?.OfAmount();
+            var change = group.Compare(other, metric);
+            var words = isTime ? change?.DescribeTime() : change?.DescribeAmount();
             return $"""
                 <div class="tile"><h3>{what}</h3>
-                <p class="pair"><span class="{group.Baseline.Role}">{text(
+                <p class="pair"><span class="{group.Baseline.CssClass}">{text(
                     before.Median
-                )}</span> <span class="arrow">→</span> <span class="{other.Role}">{text(after.Median)}</span></p>
-                <p class="change {Page.ClassOf(change?.Verdict(isLessBetter) ?? Verdict.Same)}">{words}</p>{Range(
+                )}</span> <span class="arrow">→</span> <span class="{other.CssClass}">{text(after.Median)}</span></p>
+                <p class="change {ReportPage.GetCssClass(change?.GetVerdict(isLessBetter) ?? Verdict.Same)}">{words}</p>{RenderRange(
                     change,
                     (before, after),
                     text
@@ -129,14 +132,18 @@ internal static class HeaderSection
         }
     }
 
-    private static Html Range(Change? change, (Figure Before, Figure After) pair, Func<double, string> text)
+    private static Html RenderRange(
+        Change? change,
+        (RoundStats Before, RoundStats After) pair,
+        Func<double, string> text
+    )
     {
-        if (change?.Range() is { } interval)
+        if (change?.FormatInterval() is { } interval)
             return $"""<p class="range">95 % confidence interval {interval}</p>""";
         return pair.Before.Low >= pair.Before.High && pair.After.Low >= pair.After.High
             ? Html.Empty
             : (Html)$"""<p class="range">range {Span(pair.Before)} → {Span(pair.After)}</p>""";
 
-        string Span(Figure figure) => $"{text(figure.Low)}–{text(figure.High)}";
+        string Span(RoundStats metric) => $"{text(metric.Low)}–{text(metric.High)}";
     }
 }

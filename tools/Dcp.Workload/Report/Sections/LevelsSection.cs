@@ -6,16 +6,16 @@ namespace Dcp.Workload.Report.Sections;
 /// <summary>Results by number of clients: the curve, its knee, and a table for each target.</summary>
 internal static class LevelsSection
 {
-    public static Section? Make(RunGroup group, string id) =>
-        Curve.Of(group) is not { } curve
+    public static Section? Create(RunGroup group, string id) =>
+        ThroughputCurve.From(group) is not { } curve
             ? null
             : new Section(
                 Heading(group),
-                curve.Gist(),
+                curve.Summarize(),
                 $"""
-                <p class="finding">{string.Join(' ', curve.Sentences())}</p>
-                {Chart(group, curve, id)}
-                <div class="tables n2">{group.Targets.Select(target => Table(curve, target))}</div>
+                <p class="finding">{string.Join(' ', curve.GetFindings())}</p>
+                {RenderChart(group, curve, id)}
+                <div class="tables n2">{group.Targets.Select(target => RenderTable(curve, target))}</div>
                 """
             )
             {
@@ -23,21 +23,23 @@ internal static class LevelsSection
             };
 
     /// <summary>A single point gets no chart, because the table shows it better.</summary>
-    private static Html Chart(RunGroup group, Curve curve, string id) =>
-        curve.Levels.Count > 1 ? ChartsSection.Render([CurveCharts.OfClients(group, curve)], group, id) : Html.Empty;
+    private static Html RenderChart(RunGroup group, ThroughputCurve curve, string id) =>
+        curve.Levels.Count > 1
+            ? ChartsSection.Render([CurveCharts.CreateClientsChart(group, curve)], group, id)
+            : Html.Empty;
 
     private static string Heading(RunGroup group) => group.Title.Length > 0 ? group.Title : "By number of clients";
 
-    private static Html Table(Curve curve, TargetRuns target) =>
+    private static Html RenderTable(ThroughputCurve curve, TargetRuns target) =>
         $"""
             <div class="wide"><table class="comparison">
-            <caption class="{target.Role}">{target.Label}</caption>
+            <caption class="{target.CssClass}">{target.Label}</caption>
             <thead><tr><th>clients</th><th>cycles/s</th><th>mean</th><th>p95</th><th>p99</th><th>max</th></tr></thead>
-            <tbody>{curve.Levels.Select(level => Row(Curve.At(level, target)))}</tbody>
+            <tbody>{curve.Levels.Select(level => RenderRow(ThroughputCurve.FindRuns(level, target)))}</tbody>
             </table></div>
             """;
 
-    private static Html Row(TargetRuns? level)
+    private static Html RenderRow(TargetRuns? level)
     {
         if (level is null)
             return Html.Empty;
@@ -45,7 +47,7 @@ internal static class LevelsSection
             ? ["–", "–", "–", "–", "–"]
             :
             [
-                Numbers.Short(level.Of(run => RunFigures.CyclesPerSecond(run))!.Value.Median),
+                Numbers.Short(level.GetStats(run => RunMetrics.CyclesPerSecond(run))!.Value.Median),
                 Numbers.Short(cycle.MeanMs),
                 Numbers.Short(cycle.P95Ms),
                 Numbers.Short(cycle.P99Ms),

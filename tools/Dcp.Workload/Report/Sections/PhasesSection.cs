@@ -5,40 +5,40 @@ namespace Dcp.Workload.Report.Sections;
 /// <summary>Results of each phase of a schedule, from the median round.</summary>
 internal static class PhasesSection
 {
-    public static Section? Make(RunGroup group) =>
-        group.Kind != RunKind.Work || group.Targets.All(target => target.Typical.Levels.Count == 0)
+    public static Section? Create(RunGroup group) =>
+        group.Kind != RunKind.Work || group.Targets.All(target => target.MedianRun.Levels.Count == 0)
             ? null
             : new Section(
                 "By phase",
                 "results for each phase of the schedule",
                 $"""
                 <p class="note">The number of clients followed the schedule. Cycle latencies are in milliseconds.</p>
-                <div class="tables">{group.Targets.Select(Table)}</div>
+                <div class="tables">{group.Targets.Select(RenderTable)}</div>
                 """
             );
 
-    private static Html Table(TargetRuns target)
+    private static Html RenderTable(TargetRuns target)
     {
-        var run = target.Typical;
+        var run = target.MedianRun;
         return $"""
             <div class="wide"><table class="comparison">
-            <caption class="{target.Role}">{target.Label}</caption>
+            <caption class="{target.CssClass}">{target.Label}</caption>
             <thead><tr><th>start</th><th>clients</th><th>rate</th><th>cycles/s</th>
             <th>mean</th><th>p99</th><th>max</th></tr></thead>
-            <tbody>{run.Levels.Select(level => Row(level, run))}</tbody>
+            <tbody>{run.Levels.Select(level => RenderRow(level, run))}</tbody>
             </table></div>
             """;
     }
 
-    private static Html Row(Results.LevelResult level, Results.RunResult run)
+    private static Html RenderRow(Results.LevelResult level, Results.RunResult run)
     {
-        var own = level.AsRun(run);
+        var phaseRun = level.AsRun(run);
         string[] cells =
         [
             Numbers.Whole(level.Connections),
             level.Rate is { } rate ? Numbers.Short(rate) : "–",
-            Numbers.Short(RunFigures.CyclesPerSecond(own)),
-            .. RunFigures.Cycle(own) is { Count: > 0 } cycle
+            Numbers.Short(RunMetrics.CyclesPerSecond(phaseRun)),
+            .. RunMetrics.Cycle(phaseRun) is { Count: > 0 } cycle
                 ? (string[])[Numbers.Short(cycle.MeanMs), Numbers.Short(cycle.P99Ms), Numbers.Short(cycle.MaxMs)]
                 : ["–", "–", "–"],
         ];

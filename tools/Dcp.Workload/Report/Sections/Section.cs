@@ -1,8 +1,8 @@
 namespace Dcp.Workload.Report.Sections;
 
 /// <summary>A collapsible section of the page. When closed, it shows its title and main result.</summary>
-/// <param name="Gist">Main result in a few words, next to the title.</param>
-internal sealed record Section(string Title, string Gist, Html Body)
+/// <param name="Summary">Main result in a few words, next to the title.</param>
+internal sealed record Section(string Title, string Summary, Html Body)
 {
     public bool IsOpen { get; init; }
 
@@ -20,7 +20,7 @@ internal sealed record Section(string Title, string Gist, Html Body)
     private Html Render(string id) =>
         $"""
             <details class="section" id="{id}"{(IsOpen ? Html.Raw(" open") : Html.Empty)}>
-            <summary><h2>{Title}</h2> <span class="gist">{Gist}</span></summary>
+            <summary><h2>{Title}</h2> <span class="gist">{Summary}</span></summary>
             {Body}
             </details>
 

@@ -6,11 +6,11 @@ namespace Dcp.Workload.Report.Sections;
 /// <summary>SQL activity: the statements that the database executed, by total time.</summary>
 internal static class StatementsSection
 {
-    private const int MostShown = 12;
+    private const int MaxShown = 12;
 
-    public static Section? Make(RunGroup group)
+    public static Section? Create(RunGroup group)
     {
-        if (!group.Targets.Any(target => target.Typical.Statements.Count > 0))
+        if (!group.Targets.Any(target => target.MedianRun.Statements.Count > 0))
             return null;
         var contention = group.IsCockroach
             ? "Contention is measured by the database"
@@ -23,39 +23,39 @@ internal static class StatementsSection
                 group.IsCockroach ? "crdb_internal.statement_statistics" : "pg_stat_statements"
             )}).
             Times do not include the round trip to the client. {contention}.</p>
-            {group.Targets.Select(Table)}
+            {group.Targets.Select(RenderTable)}
             """
         );
     }
 
-    private static Html Table(TargetRuns target)
+    private static Html RenderTable(TargetRuns target)
     {
-        var run = target.Typical;
+        var run = target.MedianRun;
         if (run.Statements.Count == 0)
             return Html.Empty;
-        var all = run.Statements.Sum(statement => statement.TotalMs);
+        var totalMs = run.Statements.Sum(statement => statement.TotalMs);
         var calls = run.Statements.Sum(statement => statement.Calls);
-        var rest = run.Statements.Count - MostShown;
-        var more = rest > 0 ? $" {rest} more are in the result file." : "";
+        var hiddenCount = run.Statements.Count - MaxShown;
+        var more = hiddenCount > 0 ? $" {hiddenCount} more are in the result file." : "";
         return $"""
-            <h3 class="run {target.Role}">{target.Label}</h3>
+            <h3 class="run {target.CssClass}">{target.Label}</h3>
             <div class="wide"><table class="statements">
             <thead><tr><th>statement</th><th>count</th><th>mean</th><th>total</th><th>share</th><th>rows</th><th>contention</th></tr></thead>
-            <tbody>{run.Statements.Take(MostShown).Select(statement => Row(statement, all))}</tbody>
+            <tbody>{run.Statements.Take(MaxShown).Select(statement => RenderRow(statement, totalMs))}</tbody>
             </table></div>
-            <p class="summary">{Numbers.Whole(calls)} executions in {Numbers.Latency(all)}, {Numbers.Latency(
-                calls > 0 ? all / calls : 0
+            <p class="summary">{Numbers.Whole(calls)} executions in {Numbers.Latency(totalMs)}, {Numbers.Latency(
+                calls > 0 ? totalMs / calls : 0
             )} each.{more}</p>
             """;
     }
 
-    private static Html Row(StatementActivity statement, double all) =>
+    private static Html RenderRow(StatementActivity statement, double totalMs) =>
         $"""
             <tr><th scope="row"><code>{statement.Text}</code></th><td>{Numbers.Whole(
                 statement.Calls
             )}</td><td>{Numbers.Latency(statement.MeanMs)}</td>
             <td>{Numbers.Latency(statement.TotalMs)}</td><td>{Numbers.Short(
-                all > 0 ? 100 * statement.TotalMs / all : 0
+                totalMs > 0 ? 100 * statement.TotalMs / totalMs : 0
             )} %</td>
             <td>{Numbers.Whole(statement.Rows)}</td><td>{(
                 statement.ContentionMs is { } ms ? Numbers.Latency(ms) : "–"

@@ -6,13 +6,13 @@ namespace Dcp.Workload.Report.Sections;
 /// <summary>The breakdown of cycle time into connecting, pool wait, execution and the rest.</summary>
 internal static class TimeSection
 {
-    public static Section? Make(RunGroup group, string id)
+    public static Section? Create(RunGroup group, string id)
     {
-        if (ChartBuilder.OfTime(group) is not { } chart)
+        if (ChartBuilder.CreateTimeChart(group) is not { } chart)
             return null;
         (TargetRuns Target, TimeParts? Parts)[] all =
         [
-            .. group.Targets.Select(target => (target, TimeParts.Of(target.Typical))),
+            .. group.Targets.Select(target => (target, TimeParts.From(target.MedianRun))),
         ];
         return new Section(
             "Latency breakdown",
@@ -24,7 +24,7 @@ internal static class TimeSection
             and client.</p>
             {ChartsSection.Render([chart], group, id)}
             <div class="wide"><table class="facts">
-            <thead><tr><th></th>{Page.HeadsOf(group)}</tr></thead>
+            <thead><tr><th></th>{ReportPage.RenderHeadings(group)}</tr></thead>
             <tbody>
             {Row("Connecting", parts => parts.Connect)}
             {Row("Think time", parts => parts.Pause)}
@@ -36,10 +36,10 @@ internal static class TimeSection
             """
         );
 
-        Html Row(string what, Func<TimeParts, double?> value) =>
+        Html Row(string label, Func<TimeParts, double?> value) =>
             $"""
-                <tr><th scope="row">{what}</th>{all.Select(one =>
-                    (Html)$"<td>{(one.Parts is { } parts && value(parts) is { } ms ? Numbers.Latency(ms) : "–")}</td>"
+                <tr><th scope="row">{label}</th>{all.Select(item =>
+                    (Html)$"<td>{(item.Parts is { } parts && value(parts) is { } ms ? Numbers.Latency(ms) : "–")}</td>"
                 )}</tr>
                 """;
     }

@@ -17,62 +17,62 @@ internal static class VariantSection
             <h1>{string.Join(", ", names[..^1])} or {names[^1]}</h1>
             <p class="lead">{string.Join(
                 ' ',
-                comparison.Targets.SelectMany(target => Sentences(comparison, target))
+                comparison.Targets.SelectMany(target => GetFindings(comparison, target))
             )}</p></header>
             <section>
             <p class="note">The tables show mean latency in milliseconds, measured by the clients.</p>
-            <div class="tables">{comparison.Targets.Select(target => Table(comparison, target))}</div>
+            <div class="tables">{comparison.Targets.Select(target => RenderTable(comparison, target))}</div>
             </section>
             </article>
 
             """;
     }
 
-    private static IEnumerable<string> Sentences(VariantComparison comparison, string target)
+    private static IEnumerable<string> GetFindings(VariantComparison comparison, string target)
     {
         var first = comparison.Variants[0];
         foreach (var other in comparison.Variants.Skip(1))
         {
-            if (first.On(target)?.Cycle is { } before && other.On(target)?.Cycle is { } after)
-                yield return $"{Numbers.Capital(target)}: a cycle took {Numbers.Latency(after.MeanMs)} "
+            if (first.FindTarget(target)?.Cycle is { } before && other.FindTarget(target)?.Cycle is { } after)
+                yield return $"{Numbers.Capitalize(target)}: a cycle took {Numbers.Latency(after.MeanMs)} "
                     + $"on average with {other.Name} instead of "
-                    + $"{Numbers.Latency(before.MeanMs)} with {first.Name} ({Words(comparison, other, target, RunGroup.CycleId).Text}).";
+                    + $"{Numbers.Latency(before.MeanMs)} with {first.Name} ({DescribeChange(comparison, other, target, RunGroup.CycleId).Text}).";
         }
     }
 
-    private static Html Table(VariantComparison comparison, string target)
+    private static Html RenderTable(VariantComparison comparison, string target)
     {
-        var first = comparison.Variants.Select(variant => variant.On(target)).First(one => one is not null)!;
+        var first = comparison.Variants.Select(variant => variant.FindTarget(target)).First(item => item is not null)!;
         return $"""
             <div class="wide"><table class="comparison">
-            <caption class="{first.Role}">{target}</caption>
+            <caption class="{first.CssClass}">{target}</caption>
             <thead><tr><th>Operation</th><th>{comparison.Variants[0].Name}</th>{comparison
                 .Variants.Skip(1)
                 .Select(variant => (Html)$"<th>{variant.Name}</th><th>Difference</th>")}</tr></thead>
             <tbody>{first
-                .Operations.OrderBy(one => one.Id == RunGroup.CycleId ? 0 : 1)
-                .Select(one => Row(comparison, target, one.Id))}</tbody>
+                .Operations.OrderBy(item => item.Id == RunGroup.CycleId ? 0 : 1)
+                .Select(item => RenderRow(comparison, target, item.Id))}</tbody>
             </table></div>
             """;
     }
 
-    private static Html Row(VariantComparison comparison, string target, string operation)
+    private static Html RenderRow(VariantComparison comparison, string target, string operation)
     {
         return $"""
-            <tr><th scope="row">{RunGroup.Display(operation)}</th>{comparison.Variants.Select((variant, index) =>
-                (Html)$"<td>{Page.Cell(variant.On(target)?.Of(operation, one => one.MeanMs), Numbers.Short)}</td>{(index == 0 ? Html.Empty : Difference(variant))}"
+            <tr><th scope="row">{RunGroup.GetDisplayName(operation)}</th>{comparison.Variants.Select((variant, index) =>
+                (Html)$"<td>{ReportPage.RenderCell(variant.FindTarget(target)?.GetStats(operation, item => item.MeanMs), Numbers.Short)}</td>{(index == 0 ? Html.Empty : Difference(variant))}"
             )}</tr>
 
             """;
 
         Html Difference(VariantComparison.Variant variant)
         {
-            var (text, verdict) = Words(comparison, variant, target, operation);
-            return $"""<td class="change {Page.ClassOf(verdict)}">{text}</td>""";
+            var (text, verdict) = DescribeChange(comparison, variant, target, operation);
+            return $"""<td class="change {ReportPage.GetCssClass(verdict)}">{text}</td>""";
         }
     }
 
-    private static (string Text, Verdict Verdict) Words(
+    private static (string Text, Verdict Verdict) DescribeChange(
         VariantComparison comparison,
         VariantComparison.Variant variant,
         string target,
@@ -82,6 +82,6 @@ internal static class VariantSection
         var change = VariantComparison.Compare(comparison.Variants[0], variant, target, run =>
             TargetRuns.Find(run, operation)?.MeanMs
         );
-        return (change?.OfTime() ?? "–", change?.Verdict(isLessBetter: true) ?? Verdict.Same);
+        return (change?.DescribeTime() ?? "–", change?.GetVerdict(isLessBetter: true) ?? Verdict.Same);
     }
 }

@@ -11,7 +11,7 @@ namespace Dcp.Workload.Running.Comparing;
 /// <param name="IsControl">This is a control run, which repeats the first target to measure run-to-run noise.</param>
 internal sealed record ComparedRun(string Target, int Round, RunResult? Result, string? Failure, bool IsControl = false)
 {
-    public bool Counts => Result is not null && Failure is null;
+    public bool IsIncluded => Result is not null && Failure is null;
 
     /// <summary>The target's name in lists of runs.</summary>
     public string Label => IsControl ? $"{Target} again" : Target;

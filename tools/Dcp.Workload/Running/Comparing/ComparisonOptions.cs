@@ -2,19 +2,19 @@ namespace Dcp.Workload.Running.Comparing;
 
 internal sealed record ComparisonOptions
 {
-    public const int MaximumTargets = 20;
-    public const int MaximumRounds = 1000;
+    public const int MaxTargets = 20;
+    public const int MaxRounds = 1000;
 
     /// <summary>Applies to timed runs.</summary>
     public static readonly TimeSpan DefaultWarmUp = TimeSpan.FromSeconds(3);
 
     /// <summary>Run options shared by all targets.</summary>
-    public required RunOptions Work { get; init; }
+    public required RunOptions BaseOptions { get; init; }
 
     /// <summary>At least two. The first is the baseline.</summary>
     public required IReadOnlyList<ComparisonTarget> Targets { get; init; }
 
-    /// <summary>The base random seed for all rounds, unless <see cref="Work"/> has one.</summary>
+    /// <summary>The base random seed for all rounds, unless <see cref="BaseOptions"/> has one.</summary>
     private int Seed { get; } = Random.Shared.Next(1_000_000_000);
 
     /// <summary>Number of runs per target.</summary>
@@ -24,7 +24,7 @@ internal sealed record ComparisonOptions
     public bool HasControl { get; init; } = true;
 
     /// <summary>Reloads the workload's data, at the same size, before each run.</summary>
-    public bool IsFresh { get; init; }
+    public bool ReloadsData { get; init; }
 
     /// <summary>Time between runs, to let the database settle.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(5);
@@ -35,8 +35,8 @@ internal sealed record ComparisonOptions
     /// <summary>URI for sampling database statistics during each run; null disables sampling.</summary>
     public string? SampleUri { get; init; }
 
-    public RunOptions RunOf(ComparisonTarget target, int round) =>
-        Work with
+    public RunOptions CreateRunOptions(ComparisonTarget target, int round) =>
+        BaseOptions with
         {
             Uri = target.Uri,
             ConsoleUri = target.ConsoleUri,
@@ -45,12 +45,12 @@ internal sealed record ComparisonOptions
             Round = round,
 
             // All targets do the same work within a round, and different work in the next.
-            Seed = unchecked((Work.Seed ?? Seed) + round),
+            Seed = unchecked((BaseOptions.Seed ?? Seed) + round),
         };
 
     /// <summary>The order of targets in a round. It rotates, so that no target always runs first.</summary>
     /// <param name="round">The round number, starting at 1.</param>
-    public IEnumerable<ComparisonTarget> OrderOf(int round)
+    public IEnumerable<ComparisonTarget> GetTargetOrder(int round)
     {
         ComparisonTarget[] all = [.. Targets, .. HasControl ? [Targets[0] with { IsControl = true }] : Targets.Take(0)];
         return all.Select((_, i) => all[(i + round - 1) % all.Length]);

@@ -37,17 +37,17 @@ internal sealed record ComparisonResult
     public IReadOnlyList<string> Findings { get; init; } = [];
 
     /// <summary>The control runs of the first target, which measure noise; null if they were disabled.</summary>
-    public TargetFigures? Control { get; init; }
+    public TargetStats? Control { get; init; }
 
     /// <summary>Results for each connection count, if the load was stepped.</summary>
-    public IReadOnlyList<LevelFigures> Levels { get; init; } = [];
+    public IReadOnlyList<LevelStats> Levels { get; init; } = [];
 
     /// <summary>In the order given. The first is the baseline.</summary>
-    public required IReadOnlyList<TargetFigures> Targets { get; init; }
+    public required IReadOnlyList<TargetStats> Targets { get; init; }
 }
 
 /// <summary>Results of all targets at one connection count.</summary>
-internal sealed record LevelFigures(int Connections, IReadOnlyList<TargetFigures> Targets);
+internal sealed record LevelStats(int Connections, IReadOnlyList<TargetStats> Targets);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -14,20 +14,20 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
     /// </summary>
     /// <param name="option">The option's name, for error messages.</param>
     /// <exception cref="BadInputException">The syntax is invalid, or a name occurs twice.</exception>
-    public static IReadOnlyList<(string Name, string Uri)> Split(string option, IEnumerable<string> given)
+    public static IReadOnlyList<(string Name, string Uri)> Split(string option, IEnumerable<string> values)
     {
         List<(string Name, string Uri)> pairs = [];
-        foreach (var piece in given.SelectMany(text => text.Split(',')))
+        foreach (var piece in values.SelectMany(text => text.Split(',')))
         {
-            var equals = piece.IndexOf('=', StringComparison.Ordinal);
-            var begins =
-                equals > 0
+            var separator = piece.IndexOf('=', StringComparison.Ordinal);
+            var startsTarget =
+                separator > 0
                 && (
-                    piece.AsSpan(equals + 1).StartsWith("postgresql://")
-                    || piece.AsSpan(equals + 1).StartsWith("postgres://")
+                    piece.AsSpan(separator + 1).StartsWith("postgresql://")
+                    || piece.AsSpan(separator + 1).StartsWith("postgres://")
                 );
-            if (begins)
-                pairs.Add((piece[..equals], piece[(equals + 1)..]));
+            if (startsTarget)
+                pairs.Add((piece[..separator], piece[(separator + 1)..]));
             else if (pairs.Count > 0)
                 pairs[^1] = pairs[^1] with { Uri = $"{pairs[^1].Uri},{piece}" };
             else

@@ -17,14 +17,14 @@ internal sealed class WorkloadComparison(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        Check(options);
+        Validate(options);
         var start = time.GetUtcNow();
         List<ComparedRun> runs = [];
         try
         {
             for (var round = 1; round <= options.Rounds; round++)
             {
-                foreach (var target in options.OrderOf(round))
+                foreach (var target in options.GetTargetOrder(round))
                 {
                     if (runs.Count > 0)
                         await Task.Delay(options.Pause, time, cancellation);
@@ -46,7 +46,13 @@ internal sealed class WorkloadComparison(TimeProvider time)
             // Keep the results so far.
         }
 
-        return ComparisonFigures.Make(options, runs, cancellation.IsCancellationRequested, start, time.GetUtcNow());
+        return ComparisonSummarizer.Summarize(
+            options,
+            runs,
+            cancellation.IsCancellationRequested,
+            start,
+            time.GetUtcNow()
+        );
     }
 
     private async Task<ComparedRun> RunOneAsync(
@@ -57,38 +63,38 @@ internal sealed class WorkloadComparison(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var name = options.Name ?? RunPlan.Check(options.RunOf(target, round)).Workload.Name;
-        var run = options.RunOf(target, round) with
+        var name = options.Name ?? RunPlan.Create(options.CreateRunOptions(target, round)).Workload.Name;
+        var run = options.CreateRunOptions(target, round) with
         {
             RunName = $"{name}.{target.Name}{(target.IsControl ? "-again" : "")}.r{round}",
         };
         try
         {
-            if (options.IsFresh)
-                await new WorkloadSetup(time).RunAgainAsync(
+            if (options.ReloadsData)
+                await new WorkloadSetup(time).ReloadAsync(
                     run.Workload,
                     options.Targets[0].Uri,
                     run.Arguments,
                     cancellation
                 );
-            await DatabaseSettling.RunAsync(options.Targets[0].Uri, options.Targets[0].Uri, cancellation);
+            await DatabaseMaintenance.RunAsync(options.Targets[0].Uri, options.Targets[0].Uri, cancellation);
             var result = await SampledRun.RunAsync(run, options.SampleUri, progress, time, cancellation);
-            var failures = RunFailures.Of(result) is { AreTooMany: true } many ? many.ToString() : null;
+            var failures = RunFailures.From(result) is { AreTooMany: true } many ? many.ToString() : null;
             return new ComparedRun(target.Name, round, result, result.Partial ?? failures, target.IsControl);
         }
-        catch (OutsideFailedException e)
+        catch (ExternalFailureException e)
         {
             return new ComparedRun(target.Name, round, null, e.Message, target.IsControl);
         }
     }
 
-    private static void Check(ComparisonOptions options)
+    private static void Validate(ComparisonOptions options)
     {
-        if (options.Targets.Count is < 2 or > ComparisonOptions.MaximumTargets)
-            throw new BadInputException($"targets: expected 2 to {ComparisonOptions.MaximumTargets}");
-        if (options.Rounds is < 1 or > ComparisonOptions.MaximumRounds)
-            throw new BadInputException($"rounds: must be between 1 and {ComparisonOptions.MaximumRounds}");
-        if (options.Work is { Iterations: null, Duration: null, Schedule.Count: 0 })
+        if (options.Targets.Count is < 2 or > ComparisonOptions.MaxTargets)
+            throw new BadInputException($"targets: expected 2 to {ComparisonOptions.MaxTargets}");
+        if (options.Rounds is < 1 or > ComparisonOptions.MaxRounds)
+            throw new BadInputException($"rounds: must be between 1 and {ComparisonOptions.MaxRounds}");
+        if (options.BaseOptions is { Iterations: null, Duration: null, Schedule.Count: 0 })
             throw new BadInputException(
                 "iterations or duration: a comparison needs one of them, so that each run ends"
             );
@@ -96,7 +102,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
         {
             try
             {
-                var plan = RunPlan.Check(options.RunOf(target, 1));
+                var plan = RunPlan.Create(options.CreateRunOptions(target, 1));
                 var name = $"{options.Name ?? plan.Workload.Name}.{target.Name}.r{options.Rounds}";
                 if (!RunResultFile.IsValidName(name))
                     throw new BadInputException(

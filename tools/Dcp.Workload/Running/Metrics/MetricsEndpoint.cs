@@ -14,16 +14,16 @@ namespace Dcp.Workload.Running.Metrics;
 internal sealed class MetricsEndpoint : IAsyncDisposable
 {
     /// <summary>In bytes. A scraper's request is a few hundred.</summary>
-    private const int LongestRequest = 16 * 1024;
+    private const int MaxRequestBytes = 16 * 1024;
 
     /// <summary>Time allowed for a scraper to send its request and read the response.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stop = new();
-    private readonly List<Task> _answers = [];
+    private readonly List<Task> _requests = [];
     private readonly Task _serving;
     private Func<RunSnapshot>? _run;
 
@@ -33,36 +33,36 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         _serving = ServeAsync();
     }
 
-    /// <param name="place">A port on 127.0.0.1, or <c>address:port</c>, where <c>*</c> means all addresses.</param>
+    /// <param name="endPoint">A port on 127.0.0.1, or <c>address:port</c>, where <c>*</c> means all addresses.</param>
     /// <exception cref="BadInputException">The address is invalid or cannot be bound.</exception>
-    public static MetricsEndpoint Listen(string place)
+    public static MetricsEndpoint Listen(string endPoint)
     {
-        var colon = place.LastIndexOf(':');
-        var host = colon < 0 ? "127.0.0.1" : place[..colon];
+        var colon = endPoint.LastIndexOf(':');
+        var host = colon < 0 ? "127.0.0.1" : endPoint[..colon];
         var isPort =
-            ushort.TryParse(place[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            ushort.TryParse(endPoint[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             && port > 0;
         if (
             !isPort
             || host.Length == 0
             || host.Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('.' or '-' or ':' or '[' or ']' or '*'))
         )
-            throw new BadInputException($"port: '{place}' is invalid; use a port (1 to 65535) or ADDRESS:PORT");
+            throw new BadInputException($"port: '{endPoint}' is invalid; use a port (1 to 65535) or ADDRESS:PORT");
 
         try
         {
-            var listener = host == "*" ? TcpListener.Create(port) : new TcpListener(AddressOf(host), port);
+            var listener = host == "*" ? TcpListener.Create(port) : new TcpListener(Resolve(host), port);
             listener.Start();
             return new MetricsEndpoint(listener);
         }
         catch (Exception e) when (e is SocketException or ArgumentException)
         {
-            throw new BadInputException($"port: cannot listen on {place}: {e.Message}", e);
+            throw new BadInputException($"port: cannot listen on {endPoint}: {e.Message}", e);
         }
     }
 
     /// <summary>Switches the endpoint to this run.</summary>
-    public void Show(Func<RunSnapshot> run) => Volatile.Write(ref _run, run);
+    public void SetRun(Func<RunSnapshot> run) => Volatile.Write(ref _run, run);
 
     public async ValueTask DisposeAsync()
     {
@@ -73,7 +73,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     }
 
     /// <exception cref="SocketException">The name cannot be resolved.</exception>
-    private static IPAddress AddressOf(string host) =>
+    private static IPAddress Resolve(string host) =>
         IPAddress.TryParse(host, out var address) ? address : Dns.GetHostAddresses(host)[0];
 
     private async Task ServeAsync()
@@ -83,13 +83,13 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             try
             {
                 var socket = await _listener.AcceptSocketAsync(_stop.Token);
-                _answers.RemoveAll(answer => answer.IsCompleted);
-                _answers.Add(AnswerAsync(socket));
+                _requests.RemoveAll(task => task.IsCompleted);
+                _requests.Add(HandleAsync(socket));
             }
             catch (SocketException)
             {
                 // The client disconnected before it was accepted, or file descriptors ran out.
-                await Task.Delay(AcceptPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(AcceptRetryDelay, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException)
             {
@@ -97,22 +97,22 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             }
         }
 
-        await Task.WhenAll(_answers);
+        await Task.WhenAll(_requests);
     }
 
-    private async Task AnswerAsync(Socket socket)
+    private async Task HandleAsync(Socket socket)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(RequestTimeout);
         using (socket)
         {
             try
             {
                 if (await ReadAsync(socket, limit.Token) is not { } request)
                     return;
-                ReadOnlyMemory<byte> answer = Answer(request);
-                while (!answer.IsEmpty)
-                    answer = answer[await socket.SendAsync(answer, limit.Token)..];
+                ReadOnlyMemory<byte> task = CreateResponse(request);
+                while (!task.IsEmpty)
+                    task = task[await socket.SendAsync(task, limit.Token)..];
                 socket.Shutdown(SocketShutdown.Send);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
@@ -125,7 +125,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     /// <summary>Returns the words of the request line, or null if the header is incomplete.</summary>
     private static async Task<string[]?> ReadAsync(Socket socket, CancellationToken cancellation)
     {
-        var buffer = new byte[LongestRequest];
+        var buffer = new byte[MaxRequestBytes];
         for (var length = 0; length < buffer.Length; )
         {
             var count = await socket.ReceiveAsync(buffer.AsMemory(length), cancellation);
@@ -139,7 +139,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         return null;
     }
 
-    private byte[] Answer(string[] request)
+    private byte[] CreateResponse(string[] request)
     {
         var (status, text) = request switch
         {

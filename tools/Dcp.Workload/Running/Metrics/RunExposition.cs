@@ -37,69 +37,84 @@ internal static class RunExposition
     public static string Format(RunSnapshot run)
     {
         StringBuilder text = new();
-        var common = $"workload=\"{Escape(run.Workload)}\",target=\"{Escape(run.Target)}\"";
-        Head(
+        var commonLabels = $"workload=\"{Escape(run.Workload)}\",target=\"{Escape(run.Target)}\"";
+        AppendHeader(
             text,
             "dcp_workload_operation_duration_seconds",
             "histogram",
             "Client-side latency of operations since measurement began."
         );
         foreach (var (operation, histogram) in run.Latencies)
-            Histogram(
+            AppendHistogram(
                 text,
                 "dcp_workload_operation_duration_seconds",
-                $"{common},operation=\"{Escape(operation)}\"",
+                $"{commonLabels},operation=\"{Escape(operation)}\"",
                 histogram
             );
 
-        Head(
+        AppendHeader(
             text,
             "dcp_workload_operation_recent_seconds",
             "summary",
             "Client-side latency of operations in the last complete ten-second interval."
         );
         foreach (var row in run.LastPeriod)
-            Summary(text, "dcp_workload_operation_recent_seconds", $"{common},operation=\"{Escape(row.Id)}\"", row);
+            AppendSummary(
+                text,
+                "dcp_workload_operation_recent_seconds",
+                $"{commonLabels},operation=\"{Escape(row.Id)}\"",
+                row
+            );
 
-        Head(text, "dcp_workload_connect_duration_seconds", "histogram", "Time to open a connection, including login.");
-        Histogram(text, "dcp_workload_connect_duration_seconds", common, run.Connect);
+        AppendHeader(
+            text,
+            "dcp_workload_connect_duration_seconds",
+            "histogram",
+            "Time to open a connection, including login."
+        );
+        AppendHistogram(text, "dcp_workload_connect_duration_seconds", commonLabels, run.Connect);
 
-        Head(text, "dcp_workload_errors_total", "counter", "Errors by operation and SQLSTATE.");
+        AppendHeader(text, "dcp_workload_errors_total", "counter", "Errors by operation and SQLSTATE.");
         foreach (var error in run.Errors)
-            Line(
+            AppendLine(
                 text,
                 "dcp_workload_errors_total",
-                $"{common},operation=\"{Escape(error.Operation)}\",sqlstate=\"{Escape(error.SqlState)}\"",
+                $"{commonLabels},operation=\"{Escape(error.Operation)}\",sqlstate=\"{Escape(error.SqlState)}\"",
                 error.Count
             );
 
-        One("dcp_workload_retries_total", "counter", "Transactions retried after a retryable error.", run.Retries);
-        One("dcp_workload_reconnects_total", "counter", "Connections lost and reopened.", run.Reconnects);
-        One("dcp_workload_connections", "gauge", "Target number of connections.", run.Connections);
-        One("dcp_workload_connections_open", "gauge", "Open connections.", run.OpenConnections);
+        AppendMetric(
+            "dcp_workload_retries_total",
+            "counter",
+            "Transactions retried after a retryable error.",
+            run.Retries
+        );
+        AppendMetric("dcp_workload_reconnects_total", "counter", "Connections lost and reopened.", run.Reconnects);
+        AppendMetric("dcp_workload_connections", "gauge", "Target number of connections.", run.Connections);
+        AppendMetric("dcp_workload_connections_open", "gauge", "Open connections.", run.OpenConnections);
         return text.ToString();
 
-        void One(string name, string type, string help, long value)
+        void AppendMetric(string name, string type, string help, long value)
         {
-            Head(text, name, type, help);
-            Line(text, name, common, value);
+            AppendHeader(text, name, type, help);
+            AppendLine(text, name, commonLabels, value);
         }
     }
 
-    private static void Head(StringBuilder text, string name, string type, string help) =>
+    private static void AppendHeader(StringBuilder text, string name, string type, string help) =>
         text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n# TYPE {name} {type}\n");
 
-    private static void Histogram(StringBuilder text, string name, string labels, LatencyHistogram histogram)
+    private static void AppendHistogram(StringBuilder text, string name, string labels, LatencyHistogram histogram)
     {
         var counts = histogram.CountsUpTo([.. Bounds.Select(b => (long)(b * 1e6))]);
         for (var i = 0; i < Bounds.Length; i++)
-            Line(text, name + "_bucket", $"{labels},le=\"{Bounds[i]}\"", counts[i]);
-        Line(text, name + "_bucket", labels + ",le=\"+Inf\"", histogram.Count);
-        Line(text, name + "_sum", labels, histogram.MeanMs * histogram.Count / 1000);
-        Line(text, name + "_count", labels, histogram.Count);
+            AppendLine(text, name + "_bucket", $"{labels},le=\"{Bounds[i]}\"", counts[i]);
+        AppendLine(text, name + "_bucket", labels + ",le=\"+Inf\"", histogram.Count);
+        AppendLine(text, name + "_sum", labels, histogram.MeanMs * histogram.Count / 1000);
+        AppendLine(text, name + "_count", labels, histogram.Count);
     }
 
-    private static void Summary(StringBuilder text, string name, string labels, PeriodRow row)
+    private static void AppendSummary(StringBuilder text, string name, string labels, PeriodRow row)
     {
         (string Quantile, double Ms)[] quantiles =
         [
@@ -110,12 +125,12 @@ internal static class RunExposition
             ("1", row.MaxMs),
         ];
         foreach (var (quantile, ms) in quantiles)
-            Line(text, name, $"{labels},quantile=\"{quantile}\"", row.PeriodOps == 0 ? double.NaN : ms / 1000);
-        Line(text, name + "_sum", labels, row.MeanMs * row.PeriodOps / 1000);
-        Line(text, name + "_count", labels, row.PeriodOps);
+            AppendLine(text, name, $"{labels},quantile=\"{quantile}\"", row.PeriodOps == 0 ? double.NaN : ms / 1000);
+        AppendLine(text, name + "_sum", labels, row.MeanMs * row.PeriodOps / 1000);
+        AppendLine(text, name + "_count", labels, row.PeriodOps);
     }
 
-    private static void Line(StringBuilder text, string name, string labels, double value) =>
+    private static void AppendLine(StringBuilder text, string name, string labels, double value) =>
         text.Append(CultureInfo.InvariantCulture, $"{name}{{{labels}}} {value}\n");
 
     private static string Escape(string value) =>

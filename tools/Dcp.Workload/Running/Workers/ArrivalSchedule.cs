@@ -8,7 +8,7 @@ namespace Dcp.Workload.Running.Workers;
 internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random random)
 {
     private readonly Lock _gate = new();
-    private DateTimeOffset _next = start + Interval(rate, random);
+    private DateTimeOffset _next = start + NextInterval(rate, random);
 
     /// <summary>Claims the next cycle. Each goes to one client, in scheduled order.</summary>
     /// <returns>The scheduled start time, which may be far in the past.</returns>
@@ -17,7 +17,7 @@ internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random 
         lock (_gate)
         {
             var due = _next;
-            _next += Interval(rate, random);
+            _next += NextInterval(rate, random);
             return due;
         }
     }
@@ -26,12 +26,12 @@ internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random 
     /// Number of unclaimed cycles scheduled before <paramref name="end"/>. All but the first are estimated from the
     /// rate.
     /// </summary>
-    public long NotTaken(DateTimeOffset end)
+    public long CountUnclaimed(DateTimeOffset end)
     {
         lock (_gate)
             return _next >= end ? 0 : 1 + (long)((end - _next).TotalSeconds * rate);
     }
 
-    private static TimeSpan Interval(double rate, Random random) =>
+    private static TimeSpan NextInterval(double rate, Random random) =>
         TimeSpan.FromSeconds(-Math.Log(1 - random.NextDouble()) / rate);
 }

@@ -4,7 +4,7 @@ namespace Dcp.Workload.Running.Workers;
 
 internal interface IWorkerLauncher
 {
-    /// <exception cref="OutsideFailedException">The worker could not be started.</exception>
+    /// <exception cref="ExternalFailureException">The worker could not be started.</exception>
     IWorkerChannel Start(int index);
 }
 

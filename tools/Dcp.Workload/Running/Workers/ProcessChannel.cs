@@ -7,13 +7,13 @@ internal sealed class ProcessChannel : IWorkerChannel
 {
     private readonly Process _process;
     private readonly int _index;
-    private readonly Task<string> _complaint;
+    private readonly Task<string> _stderr;
 
     public ProcessChannel(Process process, int index)
     {
         _process = process;
         _index = index;
-        _complaint = process.StandardError.ReadToEndAsync();
+        _stderr = process.StandardError.ReadToEndAsync();
     }
 
     public TextWriter Input => _process.StandardInput;
@@ -23,10 +23,10 @@ internal sealed class ProcessChannel : IWorkerChannel
     public async Task<string?> CompleteAsync()
     {
         await _process.WaitForExitAsync();
-        var complaint = (await _complaint).Trim();
+        var stderr = (await _stderr).Trim();
         return _process.ExitCode == 0
             ? null
-            : $"worker {_index} exited with code {_process.ExitCode}{(complaint.Length == 0 ? "" : ": " + complaint)}";
+            : $"worker {_index} exited with code {_process.ExitCode}{(stderr.Length == 0 ? "" : ": " + stderr)}";
     }
 
     public async ValueTask DisposeAsync()
@@ -34,7 +34,7 @@ internal sealed class ProcessChannel : IWorkerChannel
         if (!_process.HasExited)
             _process.Kill();
         await _process.WaitForExitAsync();
-        await _complaint;
+        await _stderr;
         _process.Dispose();
     }
 }

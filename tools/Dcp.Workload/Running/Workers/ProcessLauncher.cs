@@ -18,7 +18,7 @@ internal sealed class ProcessLauncher : IWorkerLauncher
         get
         {
             var program = Environment.ProcessPath
-                ?? throw new OutsideFailedException("could not find the dcp executable to start another instance");
+                ?? throw new ExternalFailureException("could not find the dcp executable to start another instance");
             var isHost = Path.GetFileNameWithoutExtension(program) == "dotnet";
             return isHost ? [program, Environment.GetCommandLineArgs()[0]] : [program];
         }
@@ -44,12 +44,12 @@ internal sealed class ProcessLauncher : IWorkerLauncher
         try
         {
             var process = Process.Start(info)
-                ?? throw new OutsideFailedException($"cannot start worker {index} ({program[0]})");
+                ?? throw new ExternalFailureException($"cannot start worker {index} ({program[0]})");
             return new ProcessChannel(process, index);
         }
         catch (Win32Exception e)
         {
-            throw new OutsideFailedException($"cannot start worker {index} ({program[0]}): {e.Message}", e);
+            throw new ExternalFailureException($"cannot start worker {index} ({program[0]}): {e.Message}", e);
         }
     }
 }

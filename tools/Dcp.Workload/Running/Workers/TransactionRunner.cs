@@ -24,7 +24,7 @@ internal sealed class TransactionRunner(
     /// The cycle's schedule lag under a target rate. It counts toward latency, because a user would have waited for it
     /// too.
     /// </param>
-    /// <exception cref="OutsideFailedException">The error is one that every client would hit.</exception>
+    /// <exception cref="ExternalFailureException">The error is one that every client would hit.</exception>
     /// <exception cref="OperationCanceledException">The run was abandoned during a retry delay.</exception>
     public async Task<TransactionOutcome> RunAsync(
         WorkloadTransaction transaction,
@@ -38,24 +38,24 @@ internal sealed class TransactionRunner(
         {
             if (isMeasured)
                 statistics.CountSkipped(transaction.Name);
-            return TransactionOutcome.Done;
+            return TransactionOutcome.Succeeded;
         }
 
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         for (var retry = 0; ; retry++)
         {
             var error = await AttemptAsync(transaction, transaction.RunAsync, connection);
             if (error is null)
             {
                 if (isMeasured)
-                    statistics.Record(transaction.Name, lag + time.GetElapsedTime(began));
-                return TransactionOutcome.Done;
+                    statistics.Record(transaction.Name, lag + time.GetElapsedTime(startedAt));
+                return TransactionOutcome.Succeeded;
             }
 
             if (
                 error.IsRetryable
                 && retry < (transaction.Retries ?? int.MaxValue)
-                && policy.DelayBefore(retry, random) is TimeSpan delay
+                && policy.GetDelay(retry, random) is TimeSpan delay
             )
             {
                 if (isMeasured)
@@ -67,10 +67,10 @@ internal sealed class TransactionRunner(
             if (isMeasured)
                 statistics.Errors.Add(transaction.Name, error);
             if (error.IsFatal)
-                throw new OutsideFailedException(Explain(transaction, error));
+                throw new ExternalFailureException(DescribeError(transaction, error));
             return connection.Connection.State == ConnectionState.Open
                 ? TransactionOutcome.Failed
-                : TransactionOutcome.Lost;
+                : TransactionOutcome.ConnectionLost;
         }
     }
 
@@ -80,30 +80,33 @@ internal sealed class TransactionRunner(
         WorkloadConnection connection
     )
     {
-        NpgsqlTransaction? open = null;
+        NpgsqlTransaction? databaseTransaction = null;
         var isEnding = false;
         try
         {
             // Statements are not canceled at the end of a run, because each cancel request would add a connection to
             // the load.
             if (!autocommit || transaction.IsExplicit)
-                open = await connection.Connection.BeginTransactionAsync(transaction.Isolation, CancellationToken.None);
+                databaseTransaction = await connection.Connection.BeginTransactionAsync(
+                    transaction.Isolation,
+                    CancellationToken.None
+                );
             await run(connection, CancellationToken.None);
             isEnding = true;
-            if (open is not null)
-                await open.CommitAsync(CancellationToken.None);
+            if (databaseTransaction is not null)
+                await databaseTransaction.CommitAsync(CancellationToken.None);
             return null;
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
             var error = DatabaseError.From(e);
             // A failed COMMIT has already rolled back.
-            return await RollBackAsync(isEnding ? null : open, connection) ?? error;
+            return await RollBackAsync(isEnding ? null : databaseTransaction, connection) ?? error;
         }
         finally
         {
-            if (open is not null)
-                await open.DisposeAsync();
+            if (databaseTransaction is not null)
+                await databaseTransaction.DisposeAsync();
         }
     }
 
@@ -111,13 +114,16 @@ internal sealed class TransactionRunner(
     /// Rolls back a failed transaction. An error here, such as a lost connection, replaces the original one, as it
     /// would on the next attempt.
     /// </summary>
-    private static async Task<DatabaseError?> RollBackAsync(NpgsqlTransaction? open, WorkloadConnection connection)
+    private static async Task<DatabaseError?> RollBackAsync(
+        NpgsqlTransaction? databaseTransaction,
+        WorkloadConnection connection
+    )
     {
-        if (open is null || connection.Connection.State != ConnectionState.Open)
+        if (databaseTransaction is null || connection.Connection.State != ConnectionState.Open)
             return null;
         try
         {
-            await open.RollbackAsync(CancellationToken.None);
+            await databaseTransaction.RollbackAsync(CancellationToken.None);
             return null;
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
@@ -126,7 +132,7 @@ internal sealed class TransactionRunner(
         }
     }
 
-    private string Explain(WorkloadTransaction transaction, DatabaseError error)
+    private string DescribeError(WorkloadTransaction transaction, DatabaseError error)
     {
         var hint = error.SqlState switch
         {
@@ -141,11 +147,11 @@ internal sealed class TransactionRunner(
 
 internal enum TransactionOutcome
 {
-    Done,
+    Succeeded,
 
     /// <summary>An error was counted, and the connection is still usable.</summary>
     Failed,
 
     /// <summary>The connection was lost, and the error was counted.</summary>
-    Lost,
+    ConnectionLost,
 }

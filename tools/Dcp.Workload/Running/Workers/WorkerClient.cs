@@ -11,7 +11,7 @@ namespace Dcp.Workload.Running.Workers;
 internal sealed class WorkerClient : IAsyncDisposable
 {
     /// <summary>The delay before reconnecting, with 50% jitter.</summary>
-    private static readonly TimeSpan ReopenPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
     private readonly WorkerContext _context;
     private readonly Random _random;
@@ -19,7 +19,7 @@ internal sealed class WorkerClient : IAsyncDisposable
     private readonly TransactionRunner _transactions;
     private readonly TimeSpan _rampDelay;
     private readonly int _number;
-    private bool _hasAnswer;
+    private bool _hasRecordedCycle;
     private long? _cyclesLeft;
     private WorkloadConnection? _connection;
     private long _closeAfter;
@@ -31,8 +31,8 @@ internal sealed class WorkerClient : IAsyncDisposable
         _number = number;
 
         // The workload gets its own random stream, so that retries and reconnects do not change its work.
-        _random = new Random(context.SeedOf(number, 1));
-        _client = context.Run.CreateClient(number, new Random(context.SeedOf(number, 0)), context.Time);
+        _random = new Random(context.GetSeed(number, 1));
+        _client = context.Run.CreateClient(number, new Random(context.GetSeed(number, 0)), context.Time);
         _transactions = new TransactionRunner(
             RetryPolicy.Default,
             context.Statistics,
@@ -41,8 +41,8 @@ internal sealed class WorkerClient : IAsyncDisposable
             _random,
             context.Time
         );
-        _rampDelay = context.RampDelay(number);
-        _cyclesLeft = context.Quota(number);
+        _rampDelay = context.GetRampDelay(number);
+        _cyclesLeft = context.GetQuota(number);
     }
 
     private bool IsDone => _cyclesLeft == 0;
@@ -66,7 +66,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         {
             if (_rampDelay > TimeSpan.Zero)
                 await Task.Delay(_rampDelay, _context.Time, stop);
-            while (!IsDone && !stop.IsCancellationRequested && _context.WaitOf(_number) is TimeSpan wait)
+            while (!IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_number) is TimeSpan wait)
             {
                 if (wait > TimeSpan.Zero)
                 {
@@ -76,7 +76,7 @@ internal sealed class WorkerClient : IAsyncDisposable
                 }
 
                 var isUsable = _connection is not null || await TryOpenAsync(stop);
-                var isLost = !isUsable || await UseAsync(_connection!, stop, abandon);
+                var isLost = !isUsable || await RunCyclesAsync(_connection!, stop, abandon);
                 if (isLost && !IsDone)
                     await PauseAsync(stop);
             }
@@ -85,7 +85,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         {
             // The run ended while this client was waiting, so nothing is in progress.
         }
-        catch (OutsideFailedException e)
+        catch (ExternalFailureException e)
         {
             _context.Fail(e.Message);
         }
@@ -94,10 +94,10 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// <summary>Closes the connection, if there is one.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _connection, null) is not WorkloadConnection open)
+        if (Interlocked.Exchange(ref _connection, null) is not WorkloadConnection current)
             return;
-        _context.Statistics.ConnectionClosed();
-        await open.DisposeAsync();
+        _context.Statistics.OnConnectionClosed();
+        await current.DisposeAsync();
     }
 
     private async Task<bool> TryOpenAsync(CancellationToken stop)
@@ -113,13 +113,17 @@ internal sealed class WorkerClient : IAsyncDisposable
     }
 
     /// <returns>True if the connection was lost; false if its lifetime expired or the client or run finished.</returns>
-    private async Task<bool> UseAsync(WorkloadConnection connection, CancellationToken stop, CancellationToken abandon)
+    private async Task<bool> RunCyclesAsync(
+        WorkloadConnection connection,
+        CancellationToken stop,
+        CancellationToken abandon
+    )
     {
         try
         {
-            while (!IsDone && !stop.IsCancellationRequested && _context.WaitOf(_number) == TimeSpan.Zero)
+            while (!IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_number) == TimeSpan.Zero)
             {
-                if (await CycleAsync(connection, stop, abandon) == TransactionOutcome.Lost)
+                if (await RunCycleAsync(connection, stop, abandon) == TransactionOutcome.ConnectionLost)
                 {
                     if (_context.IsMeasuring)
                         _context.Statistics.CountReconnect();
@@ -139,32 +143,32 @@ internal sealed class WorkerClient : IAsyncDisposable
     }
 
     /// <summary>A cycle with a failed transaction is not timed, because its latency would be meaningless.</summary>
-    private async Task<TransactionOutcome> CycleAsync(
+    private async Task<TransactionOutcome> RunCycleAsync(
         WorkloadConnection connection,
         CancellationToken stop,
         CancellationToken abandon
     )
     {
-        if (await BeginAsync(stop) is not var (began, isMeasured, lag))
-            return TransactionOutcome.Done;
+        if (await WaitForCycleStartAsync(stop) is not var (startedAt, isMeasured, lag))
+            return TransactionOutcome.Succeeded;
         var transactions = await _client.NextCycleAsync(stop);
         if (isMeasured)
             _cyclesLeft--;
-        var cycle = TransactionOutcome.Done;
+        var cycle = TransactionOutcome.Succeeded;
         foreach (var step in transactions)
         {
             var transaction =
-                cycle == TransactionOutcome.Failed && step.NeedsLast ? step with { RunAsync = null } : step;
+                cycle == TransactionOutcome.Failed && step.SkipsAfterFailure ? step with { RunAsync = null } : step;
             var outcome = await _transactions.RunAsync(transaction, connection, isMeasured, lag, abandon);
-            if (outcome == TransactionOutcome.Lost)
+            if (outcome == TransactionOutcome.ConnectionLost)
                 return outcome;
             if (outcome == TransactionOutcome.Failed)
                 cycle = outcome;
         }
 
-        if (cycle == TransactionOutcome.Done)
-            Record(_context.Time.GetElapsedTime(began), isMeasured);
-        _context.Succeeded();
+        if (cycle == TransactionOutcome.Succeeded)
+            Record(_context.Time.GetElapsedTime(startedAt), isMeasured);
+        _context.RecordSuccess();
         return cycle;
     }
 
@@ -173,9 +177,9 @@ internal sealed class WorkerClient : IAsyncDisposable
     {
         if (isMeasured)
             _context.Statistics.Record(OperationNames.Cycle, latency);
-        if (!_hasAnswer && _context.Settings.StartsAtOnce)
-            _context.Statistics.Record(OperationNames.First, latency);
-        _hasAnswer = true;
+        if (!_hasRecordedCycle && _context.Settings.StartsAtOnce)
+            _context.Statistics.Record(OperationNames.FirstCycle, latency);
+        _hasRecordedCycle = true;
     }
 
     /// <summary>Under a target rate, waits for the next cycle's scheduled start.</summary>
@@ -183,9 +187,11 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// The timestamp that latency is measured from, whether the cycle counts, and its schedule lag. Null if no cycle is
     /// scheduled before the rate changes.
     /// </returns>
-    private async ValueTask<(long Began, bool IsMeasured, TimeSpan Lag)?> BeginAsync(CancellationToken stop)
+    private async ValueTask<(long StartedAt, bool IsMeasured, TimeSpan Lag)?> WaitForCycleStartAsync(
+        CancellationToken stop
+    )
     {
-        if (_context.ArrivalsAt(_context.Time.GetUtcNow()) is not var (arrivals, end))
+        if (_context.GetArrivals(_context.Time.GetUtcNow()) is not var (arrivals, end))
             return (_context.Time.GetTimestamp(), _context.IsMeasuring, TimeSpan.Zero);
 
         var due = arrivals.Next();
@@ -206,10 +212,10 @@ internal sealed class WorkerClient : IAsyncDisposable
             lag = TimeSpan.Zero;
         if (isMeasured)
             _context.Statistics.Record(OperationNames.Lag, lag);
-        var began = _context.Time.GetTimestamp() - (long)(lag.TotalSeconds * _context.Time.TimestampFrequency);
-        return (began, isMeasured, lag);
+        var startedAt = _context.Time.GetTimestamp() - (long)(lag.TotalSeconds * _context.Time.TimestampFrequency);
+        return (startedAt, isMeasured, lag);
     }
 
     private Task PauseAsync(CancellationToken stop) =>
-        Task.Delay(ReopenPause * (0.5 + _random.NextDouble()), _context.Time, stop);
+        Task.Delay(ReconnectDelay * (0.5 + _random.NextDouble()), _context.Time, stop);
 }

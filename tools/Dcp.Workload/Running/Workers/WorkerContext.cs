@@ -14,18 +14,18 @@ internal sealed class WorkerContext(
 ) : IDisposable
 {
     /// <summary>The run fails if no connection can be opened and no cycle completes for this long.</summary>
-    private static readonly TimeSpan UnreachableLimit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// The timeout before the run starts. It is shorter because failures at that point, such as a connection limit, are
     /// usually permanent.
     /// </summary>
-    private static readonly TimeSpan RefusedLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan InitialConnectTimeout = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _failed = new();
     private readonly SemaphoreSlim _opening = new(Math.Max(1, settings.OpeningAtOnce / settings.Workers));
     private long _lastSuccess = time.GetTimestamp();
-    private bool _hasBegun;
+    private bool _hasStarted;
     private string? _failure;
 
     public WorkerSettings Settings => settings;
@@ -54,32 +54,32 @@ internal sealed class WorkerContext(
     public bool IsMeasuring => IsMeasured(time.GetUtcNow());
 
     /// <summary>True if a cycle that started or was scheduled at this time is counted.</summary>
-    public bool IsMeasured(DateTimeOffset began) => settings.WarmUp == TimeSpan.Zero || began >= MeasuredFrom;
+    public bool IsMeasured(DateTimeOffset startedAt) => settings.WarmUp == TimeSpan.Zero || startedAt >= MeasuredFrom;
 
     /// <summary>Number of cycles for the given client; null for no limit.</summary>
-    public long? Quota(int number) =>
+    public long? GetQuota(int number) =>
         settings.Iterations is long all
             ? (all / settings.Connections) + (number < all % settings.Connections ? 1 : 0)
             : null;
 
     /// <summary>A client's random seed. It depends on the run's seed, but not on the number of workers.</summary>
     /// <param name="stream">Distinguishes the random streams of one client.</param>
-    public int SeedOf(int number, int stream) => unchecked((((settings.Seed * 397) ^ (number * 7919)) * 31) + stream);
+    public int GetSeed(int number, int stream) => unchecked((((settings.Seed * 397) ^ (number * 7919)) * 31) + stream);
 
     /// <summary>The client's start time relative to the start of the run.</summary>
-    public TimeSpan RampDelay(int number) => settings.Ramp * ((double)number / settings.Connections);
+    public TimeSpan GetRampDelay(int number) => settings.Ramp * ((double)number / settings.Connections);
 
     /// <summary>Marks the start of the cycles. Called before any client runs.</summary>
     public void Begin(DateTimeOffset start)
     {
         MeasuredFrom = start + settings.WarmUp;
-        Rates = [.. MakeRates(start)];
-        _hasBegun = true;
-        Succeeded();
+        Rates = [.. CreateRates(start)];
+        _hasStarted = true;
+        RecordSuccess();
     }
 
     /// <summary>The current arrival schedule and its end; null if the rate is unlimited.</summary>
-    public (ArrivalSchedule Arrivals, DateTimeOffset To)? ArrivalsAt(DateTimeOffset now)
+    public (ArrivalSchedule Arrivals, DateTimeOffset To)? GetArrivals(DateTimeOffset now)
     {
         foreach (var (from, to, arrivals) in Rates)
         {
@@ -91,16 +91,16 @@ internal sealed class WorkerContext(
     }
 
     /// <summary>Number of cycles that were scheduled before the end but never found a free client.</summary>
-    public long NotBegun(DateTimeOffset end) =>
-        Rates.Sum(rate => rate.Arrivals.NotTaken(rate.To < end ? rate.To : end));
+    public long CountUnstarted(DateTimeOffset end) =>
+        Rates.Sum(rate => rate.Arrivals.CountUnclaimed(rate.To < end ? rate.To : end));
 
     /// <summary>Time until the schedule activates a client: zero while it is active, and null if it is done.</summary>
-    public TimeSpan? WaitOf(int number)
+    public TimeSpan? GetTimeUntilActive(int number)
     {
         if (settings.Schedule.Count == 0)
             return TimeSpan.Zero;
         var now = time.GetUtcNow() - MeasuredFrom;
-        foreach (var (from, to) in LoadSchedule.TimesOf(settings.Schedule, number))
+        foreach (var (from, to) in LoadSchedule.GetActiveIntervals(settings.Schedule, number))
         {
             if (now < to)
                 return now < from ? from - now : TimeSpan.Zero;
@@ -113,7 +113,7 @@ internal sealed class WorkerContext(
     public void End(DateTimeOffset now) => EndedAt = now;
 
     /// <summary>Records a success, which shows that the database is reachable.</summary>
-    public void Succeeded() => Volatile.Write(ref _lastSuccess, time.GetTimestamp());
+    public void RecordSuccess() => Volatile.Write(ref _lastSuccess, time.GetTimestamp());
 
     /// <summary>Fails this worker and with it the whole run. The first reason wins.</summary>
     public void Fail(string reason)
@@ -129,16 +129,16 @@ internal sealed class WorkerContext(
         await _opening.WaitAsync(stop);
         try
         {
-            var began = time.GetTimestamp();
+            var startedAt = time.GetTimestamp();
             var connection = await connections.OpenAsync(stop);
-            statistics.Record(OperationNames.Connect, time.GetElapsedTime(began));
-            statistics.ConnectionOpened();
-            Succeeded();
+            statistics.Record(OperationNames.Connect, time.GetElapsedTime(startedAt));
+            statistics.OnConnectionOpened();
+            RecordSuccess();
             return connection;
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
-            Refused(DatabaseError.From(e));
+            RecordConnectError(DatabaseError.From(e));
             return null;
         }
         finally
@@ -153,36 +153,36 @@ internal sealed class WorkerContext(
         _opening.Dispose();
     }
 
-    private void Refused(DatabaseError error)
+    private void RecordConnectError(DatabaseError error)
     {
         statistics.Errors.Add(OperationNames.Connect, error);
-        var limit = _hasBegun ? UnreachableLimit : RefusedLimit;
+        var limit = _hasStarted ? UnreachableTimeout : InitialConnectTimeout;
         if (time.GetElapsedTime(Volatile.Read(ref _lastSuccess)) <= limit)
             return;
         Fail(
-            _hasBegun
+            _hasStarted
                 ? $"the database has been unreachable for {limit.TotalSeconds:0} s: {error.Describe()}"
                 : $"could not open a connection for {limit.TotalSeconds:0} s: {error.Describe()}"
         );
     }
 
-    private IEnumerable<(DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)> MakeRates(
+    private IEnumerable<(DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)> CreateRates(
         DateTimeOffset start
     )
     {
         // A worker's share of the rate matches its share of the connections.
         var share = (double)settings.OwnConnections / settings.Connections;
         if (settings.Rate is double rate)
-            yield return (start, DateTimeOffset.MaxValue, Make(rate, start, 2));
+            yield return (start, DateTimeOffset.MaxValue, Create(rate, start, 2));
         foreach (var (index, phase) in settings.Schedule.Index())
         {
             var end = start + phase.Duration;
-            if (phase is { Rate: double own, Connections: > 0 })
-                yield return (start, end, Make(own, start, 3 + index));
+            if (phase is { Rate: double phaseRate, Connections: > 0 })
+                yield return (start, end, Create(phaseRate, start, 3 + index));
             start = end;
         }
 
-        ArrivalSchedule Make(double cycles, DateTimeOffset from, int stream) =>
-            new(cycles * share, from, new Random(SeedOf(settings.Index, stream)));
+        ArrivalSchedule Create(double cycles, DateTimeOffset from, int stream) =>
+            new(cycles * share, from, new Random(GetSeed(settings.Index, stream)));
     }
 }

@@ -11,22 +11,22 @@ internal sealed class WorkerGroup : IAsyncDisposable
     private readonly List<IWorkerChannel> _channels = [];
 
     /// <summary>Starts the workers and sends them their settings.</summary>
-    /// <exception cref="OutsideFailedException">A worker could not be started.</exception>
+    /// <exception cref="ExternalFailureException">A worker could not be started.</exception>
     public void Start(IWorkerLauncher launcher, RunPlan plan)
     {
         for (var index = 0; index < plan.Workers; index++)
             _channels.Add(launcher.Start(index));
         for (var index = 0; index < plan.Workers; index++)
-            Write(_channels[index], plan.SettingsFor(index), WorkerJson.Default.WorkerSettings);
+            Write(_channels[index], plan.CreateWorkerSettings(index), WorkerJson.Default.WorkerSettings);
     }
 
     /// <summary>Waits until the workers have opened all connections, and aggregates the connect times.</summary>
-    /// <exception cref="OutsideFailedException">A worker exited or cannot reach the database.</exception>
+    /// <exception cref="ExternalFailureException">A worker exited or cannot reach the database.</exception>
     public async Task WaitUntilOpenAsync(RunAggregate aggregate, CancellationToken cancellation)
     {
         // A worker's first report confirms that it has reached the database.
         await WaitForAllAsync(_ => true);
-        Tell(new WorkerCommand(Open: true));
+        Broadcast(new WorkerCommand(Open: true));
         await WaitForAllAsync(report => report.Opened);
 
         async Task WaitForAllAsync(Predicate<WorkerReport> isAwaited)
@@ -41,9 +41,9 @@ internal sealed class WorkerGroup : IAsyncDisposable
     /// <returns>The reason why the run ended early; null if it did not.</returns>
     public async Task<string?> RunAsync(DateTimeOffset start, RunAggregate aggregate, CancellationToken cancellation)
     {
-        Tell(new WorkerCommand(Start: start));
+        Broadcast(new WorkerCommand(Start: start));
         await using var registration = cancellation.Register(Stop);
-        var failures = await Task.WhenAll(_channels.Select((c, i) => FollowAsync(c, i, aggregate)));
+        var failures = await Task.WhenAll(_channels.Select((c, i) => CollectReportsAsync(c, i, aggregate)));
         var failure = failures.FirstOrDefault(f => f is not null);
         return failure ?? (cancellation.IsCancellationRequested ? RunResult.Interrupted : null);
     }
@@ -61,11 +61,11 @@ internal sealed class WorkerGroup : IAsyncDisposable
             report = await ReadAsync(channel);
             aggregate.Add(index, report);
             if (report.Final)
-                throw new OutsideFailedException(report.Failure ?? "a worker exited before its first cycle");
+                throw new ExternalFailureException(report.Failure ?? "a worker exited before its first cycle");
         } while (!isAwaited(report));
     }
 
-    private async Task<string?> FollowAsync(IWorkerChannel channel, int index, RunAggregate aggregate)
+    private async Task<string?> CollectReportsAsync(IWorkerChannel channel, int index, RunAggregate aggregate)
     {
         try
         {
@@ -81,17 +81,17 @@ internal sealed class WorkerGroup : IAsyncDisposable
             Close(channel);
             return report.Failure ?? await channel.CompleteAsync();
         }
-        catch (Exception e) when (e is OutsideFailedException or IOException)
+        catch (Exception e) when (e is ExternalFailureException or IOException)
         {
-            aggregate.Leave(index);
+            aggregate.OnWorkerLost(index);
             Stop();
             return e.Message;
         }
     }
 
-    private void Stop() => Tell(new WorkerCommand(Stop: true));
+    private void Stop() => Broadcast(new WorkerCommand(Stop: true));
 
-    private void Tell(WorkerCommand command)
+    private void Broadcast(WorkerCommand command)
     {
         foreach (var channel in _channels)
             Write(channel, command, WorkerJson.Default.WorkerCommand);
@@ -114,15 +114,15 @@ internal sealed class WorkerGroup : IAsyncDisposable
     {
         var line = await channel.Output.ReadLineAsync();
         if (line is null)
-            throw new OutsideFailedException(await channel.CompleteAsync() ?? "a worker exited without a result");
+            throw new ExternalFailureException(await channel.CompleteAsync() ?? "a worker exited without a result");
         try
         {
             return JsonSerializer.Deserialize(line, WorkerJson.Default.WorkerReport)
-                ?? throw new OutsideFailedException("a worker sent an empty report");
+                ?? throw new ExternalFailureException("a worker sent an empty report");
         }
         catch (JsonException e)
         {
-            throw new OutsideFailedException($"a worker sent an invalid report: {line}", e);
+            throw new ExternalFailureException($"a worker sent an invalid report: {line}", e);
         }
     }
 

@@ -14,9 +14,9 @@ namespace Dcp.Workload.Running.Workers;
 /// </summary>
 internal sealed class WorkerProgram(TextReader input, TextWriter output, TimeProvider time)
 {
-    private const string Unfinished = "still running when the grace period ended; not counted";
+    private const string UnfinishedMessage = "still running when the grace period ended; not counted";
 
-    private const string NotBegun = "scheduled but not started before the run ended; not counted";
+    private const string UnstartedMessage = "scheduled but not started before the run ended; not counted";
 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
@@ -31,7 +31,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         {
             await RunAsync(settings);
         }
-        catch (Exception e) when (e is OutsideFailedException or BadInputException || DatabaseError.IsExpected(e))
+        catch (Exception e) when (e is ExternalFailureException or BadInputException || DatabaseError.IsExpected(e))
         {
             await WriteAsync(WorkerReport.Failed(e.Message));
         }
@@ -40,7 +40,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     private async Task RunAsync(WorkerSettings settings)
     {
         var workload = WorkloadRegistry.Find(settings.Workload);
-        var arguments = WorkloadArguments.Check(workload.Arguments, settings.Arguments);
+        var arguments = WorkloadArguments.Validate(workload.Arguments, settings.Arguments);
         var uri = PostgresUri.Parse(settings.Uri);
         await using ConnectionFactory connections = new(uri, settings.ApplicationName, settings.Prepare);
         var run = await ProbeAsync(connections, uri, workload, arguments, settings.Autocommit);
@@ -49,7 +49,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             settings,
             connections,
             run,
-            new WorkerStatistics(workload.OperationsOf(arguments)),
+            new WorkerStatistics(workload.GetEnabledOperations(arguments)),
             time
         );
         List<WorkerClient> clients = [];
@@ -68,7 +68,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     )
     {
         await using var connection = await connections.ProbeAsync(uri, CancellationToken.None);
-        var server = await ServerIdentity.AskAsync(connection.Connection, CancellationToken.None);
+        var server = await ServerIdentity.QueryAsync(connection.Connection, CancellationToken.None);
         return await workload.OpenAsync(
             connection.Connection,
             server.Dialect,
@@ -87,24 +87,24 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         {
             // Wait for all workers. Otherwise these clients could take the last connection, which another worker needs
             // for its probe.
-            await WriteAsync(context.Statistics.Take(WorkerReport.Before));
+            await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
             await commands.Open;
             if (context.Settings.OpensFirst)
             {
                 var opening = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));
-                while (!await EndsAsync(opening, ReportInterval))
-                    await WriteAsync(context.Statistics.Take(WorkerReport.Before));
+                while (!await CompletesWithinAsync(opening, ReportInterval))
+                    await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
                 await opening;
             }
 
-            await WriteAsync(context.Statistics.Take(WorkerReport.Before) with { Opened = true });
+            await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart) with { Opened = true });
             context.Begin(await commands.Start);
             return true;
         }
         catch (OperationCanceledException)
         {
             await WriteAsync(
-                context.Statistics.Take(WorkerReport.Before) with
+                context.Statistics.Drain(WorkerReport.BeforeStart) with
                 {
                     Failure = context.Failure,
                     Final = true,
@@ -132,29 +132,31 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         ];
         var ended = WaitForEndAsync(Task.WhenAll(running), settings, interrupted, stop.Token);
         using var ending = stop.Token.Register(() => context.End(time.GetUtcNow()));
-        using CancellationTokenSource over = new();
-        var timers = TimerWatch.RunAsync(context, over.Token);
+        using CancellationTokenSource finished = new();
+        var timers = TimerDelayMonitor.RunAsync(context, finished.Token);
         var second = await ReportUntilAsync(ended, context);
         await ended;
-        await over.CancelAsync();
+        await finished.CancelAsync();
         await timers;
         var unfinished = running.Count(c => !c.IsCompleted);
         if (unfinished > 0)
             context.Statistics.Errors.Add(
-                new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, unfinished, Unfinished)
+                new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, unfinished, UnfinishedMessage)
             );
-        CountNotBegun(context);
-        await WriteAsync(context.Statistics.Take(second) with { Failure = context.Failure, Final = true });
+        CountUnstarted(context);
+        await WriteAsync(context.Statistics.Drain(second) with { Failure = context.Failure, Final = true });
     }
 
     /// <summary>
     /// Counts scheduled cycles that never found a free client as errors, because they would have had the highest
     /// latencies.
     /// </summary>
-    private static void CountNotBegun(WorkerContext context)
+    private static void CountUnstarted(WorkerContext context)
     {
-        if (context.EndedAt is DateTimeOffset end && context.NotBegun(end) is long count and > 0)
-            context.Statistics.Errors.Add(new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, count, NotBegun));
+        if (context.EndedAt is DateTimeOffset end && context.CountUnstarted(end) is long count and > 0)
+            context.Statistics.Errors.Add(
+                new ErrorCount(OperationNames.Cycle, DatabaseError.NoState, count, UnstartedMessage)
+            );
     }
 
     /// <summary>Waits until the clients finish or their grace period expires.</summary>
@@ -165,15 +167,15 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         CancellationToken stop
     )
     {
-        await WhenAsync(all, stop);
+        await WaitOrCancelAsync(all, stop);
         using CancellationTokenSource grace = new(settings.Grace, time);
-        using var hurry = interrupted.Register(() => grace.CancelAfter(settings.InterruptGrace));
-        await WhenAsync(all, grace.Token);
+        using var onInterrupt = interrupted.Register(() => grace.CancelAfter(settings.InterruptGrace));
+        await WaitOrCancelAsync(all, grace.Token);
         if (all.IsCompleted)
             await all;
     }
 
-    private static async Task WhenAsync(Task task, CancellationToken cancellation)
+    private static async Task WaitOrCancelAsync(Task task, CancellationToken cancellation)
     {
         TaskCompletionSource cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using var registration = cancellation.Register(() => cancelled.TrySetResult());
@@ -187,15 +189,15 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         for (var second = -(int)Math.Ceiling(context.Settings.WarmUp / ReportInterval); ; second++)
         {
             var left = context.MeasuredFrom + (ReportInterval * (second + 1)) - time.GetUtcNow();
-            var hasEnded = left > TimeSpan.Zero ? await EndsAsync(ended, left) : ended.IsCompleted;
-            var reported = Math.Max(second, WorkerReport.Before);
+            var hasEnded = left > TimeSpan.Zero ? await CompletesWithinAsync(ended, left) : ended.IsCompleted;
+            var reported = Math.Max(second, WorkerReport.BeforeStart);
             if (hasEnded)
                 return reported;
-            await WriteAsync(context.Statistics.Take(reported));
+            await WriteAsync(context.Statistics.Drain(reported));
         }
     }
 
-    private async Task<bool> EndsAsync(Task task, TimeSpan limit)
+    private async Task<bool> CompletesWithinAsync(Task task, TimeSpan limit)
     {
         using CancellationTokenSource waiting = new();
         await Task.WhenAny(task, Task.Delay(limit, time, waiting.Token));
@@ -222,5 +224,5 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         await output.FlushAsync();
     }
 
-    private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
+    private static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;
 }

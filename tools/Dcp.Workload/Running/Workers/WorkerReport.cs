@@ -9,7 +9,7 @@ namespace Dcp.Workload.Running.Workers;
 /// killed worker loses at most one second.
 /// </summary>
 /// <param name="Second">
-/// Whole seconds since measurement began; <see cref="Before"/> while connecting and warming up.
+/// Whole seconds since measurement began; <see cref="BeforeStart"/> while connecting and warming up.
 /// </param>
 /// <param name="Latencies">
 /// An encoded <c>LatencyHistogram</c> per operation, for those completed in this second.
@@ -29,11 +29,21 @@ internal sealed record WorkerReport(
     bool Final = false
 )
 {
-    public const int Before = -1;
+    public const int BeforeStart = -1;
 
     /// <summary>The only report from a worker that cannot start.</summary>
     public static WorkerReport Failed(string reason) =>
-        new(Before, new Dictionary<string, string>(), new Dictionary<string, long>(), [], 0, 0, 0, reason, Final: true);
+        new(
+            BeforeStart,
+            new Dictionary<string, string>(),
+            new Dictionary<string, long>(),
+            [],
+            0,
+            0,
+            0,
+            reason,
+            Final: true
+        );
 }
 
 /// <summary>

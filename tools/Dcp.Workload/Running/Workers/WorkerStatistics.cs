@@ -17,8 +17,8 @@ internal sealed class WorkerStatistics
                 OperationNames.Cycle,
                 OperationNames.Connect,
                 OperationNames.Lag,
-                OperationNames.First,
-                OperationNames.Late,
+                OperationNames.FirstCycle,
+                OperationNames.TimerDelay,
             ])
             .ToDictionary(o => o, o => new OperationRecorder(o));
     }
@@ -28,30 +28,30 @@ internal sealed class WorkerStatistics
     public void Record(string operation, TimeSpan latency) => _operations[operation].Record(latency);
 
     /// <summary>Records that a cycle skipped the operation.</summary>
-    public void CountSkipped(string operation) => _operations[operation].Skip();
+    public void CountSkipped(string operation) => _operations[operation].RecordSkip();
 
     public void CountRetry() => Interlocked.Increment(ref _retries);
 
     public void CountReconnect() => Interlocked.Increment(ref _reconnects);
 
-    public void ConnectionOpened() => Interlocked.Increment(ref _openConnections);
+    public void OnConnectionOpened() => Interlocked.Increment(ref _openConnections);
 
-    public void ConnectionClosed() => Interlocked.Decrement(ref _openConnections);
+    public void OnConnectionClosed() => Interlocked.Decrement(ref _openConnections);
 
     /// <summary>Returns the counts since the last call, and resets them.</summary>
-    public WorkerReport Take(int second)
+    public WorkerReport Drain(int second)
     {
         Dictionary<string, string> latencies = [];
         Dictionary<string, long> skipped = [];
         foreach (var operation in _operations.Values)
         {
-            if (operation.Take() is string encoded)
+            if (operation.Drain() is string encoded)
                 latencies.Add(operation.Name, encoded);
-            if (operation.TakeSkipped() is > 0 and var count)
+            if (operation.DrainSkipped() is > 0 and var count)
                 skipped.Add(operation.Name, count);
         }
 
-        var errors = Errors.Take();
+        var errors = Errors.Drain();
         return new WorkerReport(
             second,
             latencies,

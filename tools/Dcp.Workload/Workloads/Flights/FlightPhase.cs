@@ -8,7 +8,7 @@ internal static class FlightPhase
     public static IReadOnlyList<string> All { get; } = ["SCHEDULED", "BOARDING", "DEPARTED", "ARRIVED"];
 
     /// <summary>Returns the next phase. The last phase is followed by itself.</summary>
-    /// <exception cref="OutsideFailedException">The data contains an unknown phase.</exception>
+    /// <exception cref="ExternalFailureException">The data contains an unknown phase.</exception>
     public static string Next(string phase)
     {
         for (var i = 0; i < All.Count; i++)
@@ -17,6 +17,6 @@ internal static class FlightPhase
                 return All[Math.Min(i + 1, All.Count - 1)];
         }
 
-        throw new OutsideFailedException($"a flight has the unknown phase '{phase}'");
+        throw new ExternalFailureException($"a flight has the unknown phase '{phase}'");
     }
 }

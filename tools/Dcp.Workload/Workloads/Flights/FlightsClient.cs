@@ -23,8 +23,8 @@ internal sealed class FlightsClient : IWorkloadClient
         // transaction mix has its own generator so that it stays reproducible.
         _mix = new Random(random.Next());
         _time = time;
-        _batchSize = run.Arguments.Int(FlightsArguments.BatchSize);
-        _delayMs = run.Arguments.Int(FlightsArguments.Delay);
+        _batchSize = run.Arguments.GetInt(FlightsArguments.BatchSize);
+        _delayMs = run.Arguments.GetInt(FlightsArguments.Delay);
         List<(int Frequency, WorkloadTransaction Transaction)> steps =
         [
             Step("schedule", FlightsArguments.ScheduleFrequency, run.Statements.UpdateSchedule),
@@ -40,11 +40,11 @@ internal sealed class FlightsClient : IWorkloadClient
                 ((int Frequency, WorkloadTransaction Transaction)[])
                     [
                         (
-                            run.Arguments.Int(FlightsArguments.GenerateFrequency),
+                            run.Arguments.GetInt(FlightsArguments.GenerateFrequency),
                             new("generate", interactions.GenerateAsync, Isolation: run.Statements.Isolation)
                         ),
                         (
-                            run.Arguments.Int(FlightsArguments.UpdateFrequency),
+                            run.Arguments.GetInt(FlightsArguments.UpdateFrequency),
                             new(
                                 "update",
                                 interactions.UpdateAsync,
@@ -53,11 +53,11 @@ internal sealed class FlightsClient : IWorkloadClient
                             )
                         ),
                         (
-                            run.Arguments.Int(FlightsArguments.LookupFrequency),
+                            run.Arguments.GetInt(FlightsArguments.LookupFrequency),
                             new("lookup", interactions.LookupAsync, Isolation: run.Statements.Isolation)
                         ),
                         (
-                            run.Arguments.Int(FlightsArguments.SearchFrequency),
+                            run.Arguments.GetInt(FlightsArguments.SearchFrequency),
                             new("search", interactions.SearchAsync, Isolation: run.Statements.Isolation)
                         ),
                     ]
@@ -84,7 +84,7 @@ internal sealed class FlightsClient : IWorkloadClient
 
     private (int Frequency, WorkloadTransaction Transaction) Step(string name, string frequency, Statement update) =>
         (
-            _run.Arguments.Int(frequency),
+            _run.Arguments.GetInt(frequency),
             new WorkloadTransaction(
                 name,
                 (connection, cancellation) => UpdateAsync(connection, update, cancellation),
@@ -94,10 +94,10 @@ internal sealed class FlightsClient : IWorkloadClient
 
     private async Task UpdateAsync(WorkloadConnection connection, Statement update, CancellationToken cancellation)
     {
-        var select = await connection.CommandAsync(_run.Statements.SelectFlights, cancellation);
+        var select = await connection.GetCommandAsync(_run.Statements.SelectFlights, cancellation);
         select.Set<long>(0, _batchSize).Set(1, _random.NextInt64(Math.Max(1, _run.Rows / 10)));
         var ids = await select.ReadIdsAsync(cancellation);
-        var command = await connection.CommandAsync(update, cancellation);
+        var command = await connection.GetCommandAsync(update, cancellation);
         await command.Set(0, ids).ExecuteNonQueryAsync(cancellation);
     }
 }

@@ -8,7 +8,7 @@ internal sealed class FlightsInitializer(
     Dialect dialect,
     long flights,
     IProgress<string> progress
-) : TableInitializer(connection, dialect, progress, FlightsSchema.Mark, flights, "flights", form: 2)
+) : TableInitializer(connection, dialect, progress, FlightsSchema.CommentPrefix, flights, "flights", schemaVersion: 2)
 {
     private readonly long _flights = flights;
 
@@ -29,5 +29,6 @@ internal sealed class FlightsInitializer(
             cancellation
         );
 
-    protected override IEnumerable<(string Step, string Sql)> Finish() => FlightsSchema.Finish(Dialect);
+    protected override IEnumerable<(string Step, string Sql)> GetPostLoadSteps() =>
+        FlightsSchema.GetPostLoadSteps(Dialect);
 }

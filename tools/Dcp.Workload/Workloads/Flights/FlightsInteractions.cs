@@ -18,7 +18,7 @@ internal sealed class FlightsInteractions(
     /// <summary>Inserts a flight in the next seven days, with its status, seats and price, in one statement.</summary>
     public async Task GenerateAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var command = await connection.CommandAsync(statements.InsertFlight, cancellation);
+        var command = await connection.GetCommandAsync(statements.InsertFlight, cancellation);
         var from = random.Next(catalog.Airports.Length);
         var to = (from + random.Next(1, catalog.Airports.Length)) % catalog.Airports.Length;
         var departure = Now().AddMinutes(random.Next(7 * 24 * 60));
@@ -42,7 +42,7 @@ internal sealed class FlightsInteractions(
     public async Task UpdateAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var id = Pick(catalog.Flights);
-        var select = await connection.CommandAsync(statements.LockFlight, cancellation);
+        var select = await connection.GetCommandAsync(statements.LockFlight, cancellation);
         var found = await select
             .Set(0, id)
             .ReadAsync(
@@ -58,7 +58,7 @@ internal sealed class FlightsInteractions(
         if (found is not [var before])
             return;
         var row = Change(before);
-        var update = await connection.CommandAsync(statements.WriteFlight, cancellation);
+        var update = await connection.GetCommandAsync(statements.WriteFlight, cancellation);
         update
             .Set(0, id)
             .Set(1, row.Plane)
@@ -72,7 +72,7 @@ internal sealed class FlightsInteractions(
     /// <summary>Reads one flight by ID.</summary>
     public async Task LookupAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var command = await connection.CommandAsync(statements.SelectFlight, cancellation);
+        var command = await connection.GetCommandAsync(statements.SelectFlight, cancellation);
         await command.Set(0, Pick(catalog.Flights)).ExecuteNonQueryAsync(cancellation);
     }
 
@@ -81,7 +81,7 @@ internal sealed class FlightsInteractions(
     /// </summary>
     public async Task SearchAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var command = await connection.CommandAsync(statements.SelectRoute, cancellation);
+        var command = await connection.GetCommandAsync(statements.SelectRoute, cancellation);
         var from = Now().AddMinutes(random.Next(24 * 60));
         command.Set(0, Pick(catalog.Airports)).Set(1, Pick(catalog.Airports)).Set(2, from).Set(3, from.AddHours(6));
         await command.ExecuteNonQueryAsync(cancellation);

@@ -54,15 +54,21 @@ internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect
             await connection.RunAsync(
                 InsertFlights,
                 cancellation,
-                P(ids),
-                P(first),
-                P(reference.AirlineIds),
-                P(reference.PlaneIds),
-                P(reference.AirportIds)
+                Parameter(ids),
+                Parameter(first),
+                Parameter(reference.AirlineIds),
+                Parameter(reference.PlaneIds),
+                Parameter(reference.AirportIds)
             );
-            await connection.RunAsync(InsertStatus, cancellation, P(ids));
-            await connection.RunAsync(InsertSeats, cancellation, P(ids), P(first), P(reference.PlaneCapacities));
-            await connection.RunAsync(InsertPrices, cancellation, P(ids));
+            await connection.RunAsync(InsertStatus, cancellation, Parameter(ids));
+            await connection.RunAsync(
+                InsertSeats,
+                cancellation,
+                Parameter(ids),
+                Parameter(first),
+                Parameter(reference.PlaneCapacities)
+            );
+            await connection.RunAsync(InsertPrices, cancellation, Parameter(ids));
             progress.Report($"loaded {first + ids.Length:N0} of {flights:N0} flights");
         }
     }
@@ -72,26 +78,26 @@ internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect
         await connection.RunAsync(
             "INSERT INTO airlines (airline_id, name) SELECT * FROM unnest($1::UUID[], $2::TEXT[])",
             cancellation,
-            P(reference.AirlineIds),
-            P(reference.AirlineNames)
+            Parameter(reference.AirlineIds),
+            Parameter(reference.AirlineNames)
         );
         await connection.RunAsync(
             "INSERT INTO airports (airport_id, airport_code, name, city, country) SELECT * FROM unnest($1::UUID[], $2::TEXT[], $3::TEXT[], $4::TEXT[], $5::TEXT[])",
             cancellation,
-            P(reference.AirportIds),
-            P(reference.AirportCodes),
-            P(reference.AirportNames),
-            P(reference.AirportCities),
-            P(reference.AirportCountries)
+            Parameter(reference.AirportIds),
+            Parameter(reference.AirportCodes),
+            Parameter(reference.AirportNames),
+            Parameter(reference.AirportCities),
+            Parameter(reference.AirportCountries)
         );
         await connection.RunAsync(
             "INSERT INTO planes (plane_id, model, capacity) SELECT * FROM unnest($1::UUID[], $2::TEXT[], $3::INT8[])",
             cancellation,
-            P(reference.PlaneIds),
-            P(reference.PlaneModels),
-            P(reference.PlaneCapacities)
+            Parameter(reference.PlaneIds),
+            Parameter(reference.PlaneModels),
+            Parameter(reference.PlaneCapacities)
         );
     }
 
-    private static NpgsqlParameter<T> P<T>(T value) => new() { TypedValue = value };
+    private static NpgsqlParameter<T> Parameter<T>(T value) => new() { TypedValue = value };
 }

@@ -9,7 +9,7 @@ namespace Dcp.Workload.Workloads.Flights;
 internal static class FlightsSchema
 {
     /// <summary>Prefix of the comment that marks a table as this workload's.</summary>
-    public const string Mark = "dcp workload flights";
+    public const string CommentPrefix = "dcp workload flights";
 
     /// <summary>In dependency order, referenced tables first.</summary>
     public static IReadOnlyList<string> Tables { get; } =
@@ -51,7 +51,7 @@ internal static class FlightsSchema
     }
 
     /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
-    public static IEnumerable<(string Step, string Sql)> Finish(Dialect dialect)
+    public static IEnumerable<(string Step, string Sql)> GetPostLoadSteps(Dialect dialect)
     {
         if (dialect == Dialect.PostgreSql)
         {

@@ -20,9 +20,9 @@ internal static class FlightsSize
     )
     {
         var estimate = dialect == Dialect.CockroachDb ? CockroachDbEstimate : PostgreSqlEstimate;
-        var rows = await connection.AskAsync<long>(estimate, cancellation);
+        var rows = await connection.QueryScalarAsync<long>(estimate, cancellation);
 
         // Count the rows if there are no statistics yet.
-        return rows > 0 ? rows : await connection.AskAsync<long>(Count, cancellation);
+        return rows > 0 ? rows : await connection.QueryScalarAsync<long>(Count, cancellation);
     }
 }

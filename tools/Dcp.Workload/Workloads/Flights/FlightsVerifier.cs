@@ -8,7 +8,7 @@ namespace Dcp.Workload.Workloads.Flights;
 internal sealed class FlightsVerifier(NpgsqlConnection connection)
 {
     /// <summary>The cap in <see cref="FlightsStatements.UpdateInventory"/>.</summary>
-    private const long MostSeats = 1_000_000_000;
+    private const long MaxSeats = 1_000_000_000;
 
     private static readonly string[] Statuses = ["on_time", "delayed", "cancelled"];
 
@@ -41,19 +41,19 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
         await queries.CheckAsync(
             $"every status is one of {string.Join(", ", Statuses)}",
             flights,
-            NoneOf("flight_status", "status", Statuses),
+            SelectNotIn("flight_status", "status", Statuses),
             cancellation
         );
         await queries.CheckAsync(
             $"every phase is one of {string.Join(", ", FlightPhase.All)}",
             flights,
-            NoneOf("flights", "phase", FlightPhase.All),
+            SelectNotIn("flights", "phase", FlightPhase.All),
             cancellation
         );
         await queries.CheckAsync(
-            $"seat counts are between 0 and {MostSeats:N0}",
+            $"seat counts are between 0 and {MaxSeats:N0}",
             flights,
-            $"SELECT flight_id::TEXT || ', ' || seats_available::TEXT FROM seat_inventory WHERE seats_available NOT BETWEEN 0 AND {MostSeats}",
+            $"SELECT flight_id::TEXT || ', ' || seats_available::TEXT FROM seat_inventory WHERE seats_available NOT BETWEEN 0 AND {MaxSeats}",
             cancellation
         );
         await queries.CheckAsync(
@@ -64,6 +64,6 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
         );
     }
 
-    private static string NoneOf(string table, string column, IReadOnlyList<string> allowed) =>
+    private static string SelectNotIn(string table, string column, IReadOnlyList<string> allowed) =>
         $"SELECT flight_id::TEXT || ', ' || {column} FROM {table} WHERE {column} NOT IN ({string.Join(", ", allowed.Select(a => $"'{a}'"))})";
 }

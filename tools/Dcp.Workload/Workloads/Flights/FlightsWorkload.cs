@@ -99,8 +99,8 @@ internal sealed class FlightsWorkload : IWorkload
             ["search"] = FlightsArguments.SearchFrequency,
         };
 
-    public IReadOnlyList<string> OperationsOf(WorkloadArguments arguments) =>
-        [.. Operations.Where(o => !Interactions.TryGetValue(o, out var frequency) || arguments.Int(frequency) > 0)];
+    public IReadOnlyList<string> GetEnabledOperations(WorkloadArguments arguments) =>
+        [.. Operations.Where(o => !Interactions.TryGetValue(o, out var frequency) || arguments.GetInt(frequency) > 0)];
 
     public Task InitializeAsync(
         NpgsqlConnection connection,
@@ -109,8 +109,8 @@ internal sealed class FlightsWorkload : IWorkload
         IProgress<string> progress,
         CancellationToken cancellation
     ) =>
-        new FlightsInitializer(connection, dialect, arguments.Long(FlightsArguments.Flights), progress).RunAsync(
-            arguments.Has(TableInitializer.FreshName),
+        new FlightsInitializer(connection, dialect, arguments.GetLong(FlightsArguments.Flights), progress).RunAsync(
+            arguments.IsSet(TableInitializer.FreshName),
             cancellation
         );
 
@@ -123,11 +123,11 @@ internal sealed class FlightsWorkload : IWorkload
     )
     {
         var rows = await FlightsSize.EstimateAsync(connection, dialect, cancellation);
-        var needsCatalog = Interactions.Values.Any(f => arguments.Int(f) > 0);
+        var needsCatalog = Interactions.Values.Any(f => arguments.GetInt(f) > 0);
         var catalog = needsCatalog ? await FlightsCatalog.ReadAsync(connection, cancellation) : null;
         return rows > 0
             ? new FlightsRun(arguments, rows, new FlightsStatements(dialect, autocommit), catalog)
-            : throw new OutsideFailedException($"table flights is empty; run 'dcp workload init {Name}' to load it");
+            : throw new ExternalFailureException($"table flights is empty; run 'dcp workload init {Name}' to load it");
     }
 
     public Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(

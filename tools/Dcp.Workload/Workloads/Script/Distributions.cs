@@ -3,20 +3,20 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>Random integers between inclusive bounds, with the same distributions as pgbench.</summary>
 internal static class Distributions
 {
-    private const double LeastGaussian = 2;
-    private const double LeastZipfian = 1.001;
-    private const double MostZipfian = 1000;
+    private const double MinGaussianParameter = 2;
+    private const double MinZipfianParameter = 1.001;
+    private const double MaxZipfianParameter = 1000;
 
     public static long Uniform(Random random, long from, long to)
     {
-        Check(from, to);
+        CheckRange(from, to);
         return random.NextInt64(from, to + 1);
     }
 
     /// <param name="parameter">The rate of decay away from <paramref name="from"/>; greater than 0.</param>
     public static long Exponential(Random random, long from, long to, double parameter)
     {
-        Check(from, to);
+        CheckRange(from, to);
         if (!(parameter > 0))
             throw new ScriptException($"random_exponential parameter must be greater than 0, got {parameter}");
         var cut = Math.Exp(-parameter);
@@ -27,9 +27,11 @@ internal static class Distributions
     /// <param name="parameter">Number of standard deviations from the mean to either bound.</param>
     public static long Gaussian(Random random, long from, long to, double parameter)
     {
-        Check(from, to);
-        if (!(parameter >= LeastGaussian))
-            throw new ScriptException($"random_gaussian parameter must be at least {LeastGaussian}, got {parameter}");
+        CheckRange(from, to);
+        if (!(parameter >= MinGaussianParameter))
+            throw new ScriptException(
+                $"random_gaussian parameter must be at least {MinGaussianParameter}, got {parameter}"
+            );
 
         // Box-Muller transform. Out-of-range values, at most 1 in 20, are redrawn.
         double deviation;
@@ -44,11 +46,11 @@ internal static class Distributions
     /// <param name="parameter">The skew toward the lowest values.</param>
     public static long Zipfian(Random random, long from, long to, double parameter)
     {
-        Check(from, to);
-        if (!(parameter is >= LeastZipfian and <= MostZipfian))
+        CheckRange(from, to);
+        if (!(parameter is >= MinZipfianParameter and <= MaxZipfianParameter))
         {
             throw new ScriptException(
-                $"random_zipfian parameter must be between {LeastZipfian} and {MostZipfian}, got {parameter}"
+                $"random_zipfian parameter must be between {MinZipfianParameter} and {MaxZipfianParameter}, got {parameter}"
             );
         }
 
@@ -76,7 +78,7 @@ internal static class Distributions
     private static long Scale(long from, long to, double share) =>
         Math.Min(to, from + (long)((to - from + 1.0) * share));
 
-    private static void Check(long from, long to)
+    private static void CheckRange(long from, long to)
     {
         if (from > to)
             throw new ScriptException($"random range {from} to {to} is empty: the lower bound must come first");

@@ -37,13 +37,13 @@ internal abstract record Expression
     }
 
     /// <summary>AND and OR, with short-circuit evaluation.</summary>
-    /// <param name="Deciding">The left value that decides the result: true for OR, false for AND.</param>
-    internal sealed record Logic(bool Deciding, Expression Left, Expression Right) : Expression
+    /// <param name="ShortCircuitValue">The left value that decides the result: true for OR, false for AND.</param>
+    internal sealed record Logic(bool ShortCircuitValue, Expression Left, Expression Right) : Expression
     {
         public override ScriptValue Evaluate(ScriptContext context)
         {
             var left = Left.Evaluate(context);
-            if (left.IsNull || left.ToBoolean() == Deciding)
+            if (left.IsNull || left.ToBoolean() == ShortCircuitValue)
                 return left;
             var right = Right.Evaluate(context);
             return right.IsNull ? right : new ScriptValue(right.ToBoolean());
@@ -71,8 +71,8 @@ internal abstract record Expression
         }
     }
 
-    /// <param name="Otherwise">NULL if there is no ELSE.</param>
-    internal sealed record Case(IReadOnlyList<(Expression When, Expression Then)> Branches, Expression Otherwise)
+    /// <param name="Else">NULL if there is no ELSE.</param>
+    internal sealed record Case(IReadOnlyList<(Expression When, Expression Then)> Branches, Expression Else)
         : Expression
     {
         public override ScriptValue Evaluate(ScriptContext context)
@@ -83,7 +83,7 @@ internal abstract record Expression
                     return then.Evaluate(context);
             }
 
-            return Otherwise.Evaluate(context);
+            return Else.Evaluate(context);
         }
     }
 }

@@ -8,14 +8,14 @@ namespace Dcp.Workload.Workloads.Script;
 /// </summary>
 internal sealed class ExpressionParser
 {
-    private const int MostDepth = 100;
-    private const string Allowed =
+    private const int MaxDepth = 100;
+    private const string SyntaxHint =
         "use numbers, TRUE, FALSE, NULL, :variables, + - * / %, comparisons, & | # ~ << >>, "
         + "AND, OR, NOT, IS, CASE, parentheses and functions";
 
     private readonly string _text;
     private readonly List<string> _variables = [];
-    private int _at;
+    private int _position;
     private int _depth;
 
     private ExpressionParser(string text) => _text = text;
@@ -29,69 +29,69 @@ internal sealed class ExpressionParser
         return parser.Peek() == '\0' ? (expression, parser._variables) : throw parser.Unexpected();
     }
 
-    /// <summary>Parses operators whose precedence is at least <paramref name="least"/>.</summary>
-    private Expression Read(int least)
+    /// <summary>Parses operators whose precedence is at least <paramref name="minPrecedence"/>.</summary>
+    private Expression Read(int minPrecedence)
     {
-        if (++_depth > MostDepth)
-            throw new ScriptException($"expression is nested more than {MostDepth} levels deep");
-        var left = ReadOperand(least);
-        while (ReadRest(left, least) is { } longer)
-            left = longer;
+        if (++_depth > MaxDepth)
+            throw new ScriptException($"expression is nested more than {MaxDepth} levels deep");
+        var left = ReadOperand(minPrecedence);
+        while (TryReadOperator(left, minPrecedence) is { } extended)
+            left = extended;
         _depth--;
         return left;
     }
 
     /// <summary>Continues after an operand. Returns null if no operator of sufficient precedence follows.</summary>
-    private Expression? ReadRest(Expression left, int least)
+    private Expression? TryReadOperator(Expression left, int minPrecedence)
     {
-        if (least <= ScriptOperator.Or && SkipWord("or"))
-            return new Expression.Logic(Deciding: true, left, Read(ScriptOperator.And));
-        if (least <= ScriptOperator.And && SkipWord("and"))
-            return new Expression.Logic(Deciding: false, left, Read(ScriptOperator.Not));
-        if (least <= ScriptOperator.Is)
+        if (minPrecedence <= ScriptOperator.Or && TrySkipWord("or"))
+            return new Expression.Logic(ShortCircuitValue: true, left, Read(ScriptOperator.And));
+        if (minPrecedence <= ScriptOperator.And && TrySkipWord("and"))
+            return new Expression.Logic(ShortCircuitValue: false, left, Read(ScriptOperator.Not));
+        if (minPrecedence <= ScriptOperator.Is)
         {
-            if (SkipWord("is"))
+            if (TrySkipWord("is"))
                 return ReadIs(left);
-            if (SkipWord("isnull"))
+            if (TrySkipWord("isnull"))
                 return new Expression.Is(left, null);
-            if (SkipWord("notnull"))
+            if (TrySkipWord("notnull"))
                 return new Expression.Not(new Expression.Is(left, null));
         }
 
         Peek();
-        var found = ScriptOperator.All.FirstOrDefault(o => _text.AsSpan(_at).StartsWith(o.Symbol));
-        if (found is null || found.Precedence < least)
+        var found = ScriptOperator.All.FirstOrDefault(o => _text.AsSpan(_position).StartsWith(o.Symbol));
+        if (found is null || found.Precedence < minPrecedence)
             return null;
-        _at += found.Symbol.Length;
+        _position += found.Symbol.Length;
         return new Expression.Binary(found, left, Read(found.Precedence + 1));
     }
 
     private Expression ReadIs(Expression left)
     {
-        var isNegated = SkipWord("not");
+        var isNegated = TrySkipWord("not");
         bool? expected =
-            SkipWord("null") ? null
-            : SkipWord("true") ? true
-            : SkipWord("false") ? false
+            TrySkipWord("null") ? null
+            : TrySkipWord("true") ? true
+            : TrySkipWord("false") ? false
             : throw Unexpected();
         Expression found = new Expression.Is(left, expected);
         return isNegated ? new Expression.Not(found) : found;
     }
 
-    private Expression ReadOperand(int least)
+    private Expression ReadOperand(int minPrecedence)
     {
-        if (least <= ScriptOperator.Not && SkipWord("not"))
+        if (minPrecedence <= ScriptOperator.Not && TrySkipWord("not"))
             return new Expression.Not(Read(ScriptOperator.Not));
         if (Peek() == '~')
         {
-            _at++;
+            _position++;
             var xor = ScriptOperator.All.First(o => o.Symbol == "#");
             return new Expression.Binary(xor, new Expression.Constant(new ScriptValue(-1L)), Read(ScriptOperator.Sum));
         }
 
         var isNegative = false;
         while (Peek() is '+' or '-')
-            isNegative ^= _text[_at++] == '-';
+            isNegative ^= _text[_position++] == '-';
         if (char.IsAsciiDigit(Peek()) || Peek() == '.')
             return ReadNumber(isNegative);
         var value = ReadValue();
@@ -104,7 +104,7 @@ internal sealed class ExpressionParser
         var first = Peek();
         if (first == '(')
         {
-            _at++;
+            _position++;
             var inner = Read(ScriptOperator.Or);
             Expect(')');
             return inner;
@@ -112,20 +112,20 @@ internal sealed class ExpressionParser
 
         if (first == ':')
         {
-            var name = VariableName.ReadAt(_text, _at + 1);
+            var name = VariableName.ReadAt(_text, _position + 1);
             if (name.Length == 0)
                 throw Unexpected();
-            _at += 1 + name.Length;
-            return Use(name);
+            _position += 1 + name.Length;
+            return ReferenceVariable(name);
         }
 
-        if (SkipWord("case"))
+        if (TrySkipWord("case"))
             return ReadCase();
-        if (SkipWord("true"))
+        if (TrySkipWord("true"))
             return new Expression.Constant(new ScriptValue(true));
-        if (SkipWord("false"))
+        if (TrySkipWord("false"))
             return new Expression.Constant(new ScriptValue(false));
-        if (SkipWord("null"))
+        if (TrySkipWord("null"))
             return new Expression.Constant(default);
         return char.IsAsciiLetter(first) || first == '_' ? ReadCall() : throw Unexpected();
     }
@@ -133,7 +133,7 @@ internal sealed class ExpressionParser
     private Expression.Case ReadCase()
     {
         List<(Expression When, Expression Then)> branches = [];
-        while (SkipWord("when"))
+        while (TrySkipWord("when"))
         {
             var when = Read(ScriptOperator.Or);
             ExpectWord("then");
@@ -142,12 +142,12 @@ internal sealed class ExpressionParser
 
         if (branches.Count == 0)
             throw new ScriptException("CASE requires at least one WHEN condition THEN value");
-        var otherwise = SkipWord("else") ? Read(ScriptOperator.Or) : new Expression.Constant(default);
+        var otherwise = TrySkipWord("else") ? Read(ScriptOperator.Or) : new Expression.Constant(default);
         ExpectWord("end");
         return new Expression.Case(branches, otherwise);
     }
 
-    private Expression.Variable Use(string name)
+    private Expression.Variable ReferenceVariable(string name)
     {
         _variables.Add(name);
         return new Expression.Variable(name);
@@ -155,43 +155,43 @@ internal sealed class ExpressionParser
 
     private Expression.Call ReadCall()
     {
-        var name = VariableName.ReadAt(_text, _at);
-        var start = _at;
-        _at += name.Length;
+        var name = VariableName.ReadAt(_text, _position);
+        var start = _position;
+        _position += name.Length;
         if (Peek() != '(')
         {
-            _at = start;
+            _position = start;
             throw Unexpected();
         }
 
-        _at++;
+        _position++;
         List<Expression> arguments = [];
         if (Peek() != ')')
         {
             arguments.Add(Read(ScriptOperator.Or));
             while (Peek() == ',')
             {
-                _at++;
+                _position++;
                 arguments.Add(Read(ScriptOperator.Or));
             }
         }
 
         Expect(')');
         if (ScriptFunction.LacksSeed(name, arguments.Count))
-            arguments.Add(Use(ScriptArguments.DefaultSeed));
+            arguments.Add(ReferenceVariable(ScriptArguments.DefaultSeed));
         return new Expression.Call(ScriptFunction.Find(name, arguments.Count), arguments);
     }
 
     private Expression.Constant ReadNumber(bool isNegative)
     {
-        var start = _at;
-        while (_at < _text.Length && IsPartOfNumber(start))
-            _at++;
-        var number = (isNegative ? "-" : "") + _text[start.._at];
+        var start = _position;
+        while (_position < _text.Length && IsPartOfNumber(start))
+            _position++;
+        var number = (isNegative ? "-" : "") + _text[start.._position];
         if (long.TryParse(number, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer))
             return new Expression.Constant(new ScriptValue(integer));
-        var isWhole = _text.AsSpan(start, _at - start).IndexOfAnyExceptInRange('0', '9') < 0;
-        if (isWhole)
+        var isInteger = _text.AsSpan(start, _position - start).IndexOfAnyExceptInRange('0', '9') < 0;
+        if (isInteger)
             throw new ScriptException($"{number} is out of range for a 64-bit integer");
         return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out var value)
             ? new Expression.Constant(new ScriptValue(value))
@@ -200,32 +200,32 @@ internal sealed class ExpressionParser
 
     private bool IsPartOfNumber(int start)
     {
-        var c = _text[_at];
-        var followsExponent = _at > start && _text[_at - 1] is 'e' or 'E';
+        var c = _text[_position];
+        var followsExponent = _position > start && _text[_position - 1] is 'e' or 'E';
         return char.IsAsciiDigit(c) || c is '.' or 'e' or 'E' || (c is '+' or '-' && followsExponent);
     }
 
     /// <summary>Skips whitespace and returns the next character without consuming it; 0 at the end.</summary>
     private char Peek()
     {
-        while (_at < _text.Length && char.IsWhiteSpace(_text[_at]))
-            _at++;
-        return _at < _text.Length ? _text[_at] : '\0';
+        while (_position < _text.Length && char.IsWhiteSpace(_text[_position]))
+            _position++;
+        return _position < _text.Length ? _text[_position] : '\0';
     }
 
     /// <summary>Consumes the given word, ignoring case, if it comes next.</summary>
-    private bool SkipWord(string word)
+    private bool TrySkipWord(string word)
     {
         Peek();
-        var isNext = VariableName.ReadAt(_text, _at).Equals(word, StringComparison.OrdinalIgnoreCase);
+        var isNext = VariableName.ReadAt(_text, _position).Equals(word, StringComparison.OrdinalIgnoreCase);
         if (isNext)
-            _at += word.Length;
+            _position += word.Length;
         return isNext;
     }
 
     private void ExpectWord(string word)
     {
-        if (!SkipWord(word))
+        if (!TrySkipWord(word))
             throw Unexpected();
     }
 
@@ -233,13 +233,13 @@ internal sealed class ExpressionParser
     {
         if (Peek() != expected)
             throw Unexpected();
-        _at++;
+        _position++;
     }
 
     private ScriptException Unexpected() =>
         new(
-            _at >= _text.Length
+            _position >= _text.Length
                 ? $"unexpected end of expression '{_text.Trim()}'"
-                : $"'{_text[_at..].Trim()}' is not allowed in an expression; {Allowed}"
+                : $"'{_text[_position..].Trim()}' is not allowed in an expression; {SyntaxHint}"
         );
 }

@@ -11,23 +11,23 @@ internal static class Permutation
 {
     private const int Rounds = 6;
 
-    public static long Of(long value, long size, long seed)
+    public static long Permute(long value, long size, long seed)
     {
         if (size <= 0)
             throw new ScriptException($"permute size must be greater than 0, got {size}");
         var half = (65 - BitOperations.LeadingZeroCount((ulong)(size - 1))) / 2;
         var mask = (1L << half) - 1;
-        var place = value % size;
-        if (place < 0)
-            place += size;
+        var position = value % size;
+        if (position < 0)
+            position += size;
         do
         {
-            var (left, right) = (place >>> half, place & mask);
+            var (left, right) = (position >>> half, position & mask);
             for (var round = 0; round < Rounds; round++)
                 (left, right) = (right, left ^ (ScriptHash.Murmur2(right, seed + round) & mask));
-            place = left << half | right;
-        } while ((ulong)place >= (ulong)size);
+            position = left << half | right;
+        } while ((ulong)position >= (ulong)size);
 
-        return place;
+        return position;
     }
 }

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>A weighted alternative for a cycle, made of scripts that run in order.</summary>
 internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
 {
-    private const int MostWeight = 1_000_000;
+    private const int MaxWeight = 1_000_000;
     private const string Extension = ".sql";
 
     /// <summary>An optional file in the scripts' directory that creates their data; verify.sql checks it.</summary>
@@ -17,38 +17,40 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
     /// Returns true if a workload name refers to scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a
     /// weighted mix such as <c>a.sql@3,b.sql@1</c>, or a directory.
     /// </summary>
-    public static bool IsOne(string name) =>
+    public static bool IsScriptName(string name) =>
         Directory.Exists(name)
         || name.Split(',', '+')
-            .Any(part => CutWeight(part).Path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
+            .Any(part => SplitWeight(part).Path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
 
     /// <exception cref="BadInputException">A file is unreadable or has a syntax error.</exception>
     public static IReadOnlyList<ScriptChoice> Read(string list)
     {
         ScriptChoice[] choices = Directory.Exists(list)
-            ? [new ScriptChoice(1, [.. FilesOf(list).Select(ScriptFile.Read)])]
-            : [.. list.Split(',').Select(ReadOne)];
-        var taken = choices
+            ? [new ScriptChoice(1, [.. ListFiles(list).Select(ScriptFile.Read)])]
+            : [.. list.Split(',').Select(ReadChoice)];
+        var duplicate = choices
             .SelectMany(choice => choice.Files)
             .GroupBy(file => file.Name)
-            .FirstOrDefault(same => same.Count() > 1 || same.Key.StartsWith("__", StringComparison.Ordinal));
-        if (taken is not null)
+            .FirstOrDefault(grouping =>
+                grouping.Count() > 1 || grouping.Key.StartsWith("__", StringComparison.Ordinal)
+            );
+        if (duplicate is not null)
             throw new BadInputException(
-                $"{taken.Last().Path}: the name '{taken.Key}' is already taken; transactions are named after files"
+                $"{duplicate.Last().Path}: the name '{duplicate.Key}' is already taken; transactions are named after files"
             );
         return choices.Any(choice => choice.Weight > 0)
             ? choices
             : throw new BadInputException("at least one script must have a weight greater than 0");
     }
 
-    private static ScriptChoice ReadOne(string part)
+    private static ScriptChoice ReadChoice(string part)
     {
-        var (paths, weight) = CutWeight(part);
+        var (paths, weight) = SplitWeight(part);
         return new ScriptChoice(ReadWeight(paths, weight), [.. paths.Split('+').Select(ScriptFile.Read)]);
     }
 
     /// <summary>The scripts in a directory, sorted by name.</summary>
-    private static string[] FilesOf(string directory)
+    private static string[] ListFiles(string directory)
     {
         string[] files =
         [
@@ -67,10 +69,10 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
             );
     }
 
-    private static (string Path, string? Weight) CutWeight(string part)
+    private static (string Path, string? Weight) SplitWeight(string part)
     {
-        var at = part.LastIndexOf('@');
-        return at < 0 ? (part, null) : (part[..at], part[(at + 1)..]);
+        var separator = part.LastIndexOf('@');
+        return separator < 0 ? (part, null) : (part[..separator], part[(separator + 1)..]);
     }
 
     private static int ReadWeight(string path, string? text)
@@ -78,8 +80,8 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         if (text is null)
             return 1;
         return
-            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var weight) && weight <= MostWeight
+            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var weight) && weight <= MaxWeight
             ? weight
-            : throw new BadInputException($"{path}@{text}: the weight must be between 0 and {MostWeight}");
+            : throw new BadInputException($"{path}@{text}: the weight must be between 0 and {MaxWeight}");
     }
 }

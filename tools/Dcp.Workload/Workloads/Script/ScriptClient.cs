@@ -12,23 +12,23 @@ internal sealed class ScriptClient(
 ) : IWorkloadClient
 {
     private readonly ScriptExecutor _executor = new(time);
-    private readonly int _weights = choices.Sum(choice => choice.Weight);
+    private readonly int _totalWeight = choices.Sum(choice => choice.Weight);
 
     public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
-        var drawn = random.Next(_weights);
+        var drawn = random.Next(_totalWeight);
         foreach (var choice in choices)
         {
             drawn -= choice.Weight;
             if (drawn < 0)
-                return new ValueTask<IReadOnlyList<WorkloadTransaction>>(Begin(choice.Files));
+                return new ValueTask<IReadOnlyList<WorkloadTransaction>>(CreateTransactions(choice.Files));
         }
 
         throw new InvalidOperationException("The random draw exceeds the total weight.");
     }
 
-    private WorkloadTransaction[] Begin(IReadOnlyList<ScriptFile> files)
+    private WorkloadTransaction[] CreateTransactions(IReadOnlyList<ScriptFile> files)
     {
         ScriptContext cycle = new(random);
         foreach (var (name, value) in variables)
@@ -42,13 +42,13 @@ internal sealed class ScriptClient(
                         async (connection, cancellation) =>
                         {
                             // A retry starts with the same variables as the first attempt.
-                            var own = cycle.Copy();
-                            await _executor.RunAsync(file, own, connection, cancellation);
-                            cycle.Adopt(own);
+                            var attempt = cycle.Copy();
+                            await _executor.RunAsync(file, attempt, connection, cancellation);
+                            cycle.Adopt(attempt);
                         },
                         // A partly committed script must not be retried from the start.
                         Retries: autocommit && !file.IsOneTransaction ? 0 : null,
-                        NeedsLast: index > 0
+                        SkipsAfterFailure: index > 0
                     )
             ),
         ];

@@ -7,21 +7,21 @@ namespace Dcp.Workload.Workloads.Script;
 internal abstract record ScriptCommand(int Line)
 {
     /// <summary>Variables that must already be set.</summary>
-    public abstract IEnumerable<string> Uses { get; }
+    public abstract IEnumerable<string> RequiredVariables { get; }
 
     /// <summary>This command and all nested ones.</summary>
-    public virtual IEnumerable<ScriptCommand> WithInner() => [this];
+    public virtual IEnumerable<ScriptCommand> Flatten() => [this];
 
     internal sealed record Set(int Line, string Name, Expression Expression, IReadOnlyList<string> Variables)
         : ScriptCommand(Line)
     {
-        public override IEnumerable<string> Uses => Variables;
+        public override IEnumerable<string> RequiredVariables => Variables;
     }
 
     /// <param name="Variable">Holds the duration if <paramref name="Amount"/> is null.</param>
     internal sealed record Sleep(int Line, double? Amount, string? Variable, TimeSpan Unit) : ScriptCommand(Line)
     {
-        public override IEnumerable<string> Uses => Variable is null ? [] : [Variable];
+        public override IEnumerable<string> RequiredVariables => Variable is null ? [] : [Variable];
     }
 
     /// <param name="Variables">Variables for the statement's parameters, in order.</param>
@@ -29,7 +29,7 @@ internal abstract record ScriptCommand(int Line)
     /// Prefix of the variables that receive the result's columns; null to discard the result.
     /// </param>
     /// <param name="Boundary">Effect on the transaction.</param>
-    /// <param name="TakesAnyRows">
+    /// <param name="AcceptsAnyRowCount">
     /// Accepts any number of rows. The last row sets the variables; with no rows they stay unset.
     /// </param>
     internal sealed record Sql(
@@ -38,25 +38,25 @@ internal abstract record ScriptCommand(int Line)
         IReadOnlyList<string> Variables,
         string? Prefix,
         TransactionBoundary Boundary,
-        bool TakesAnyRows = false
+        bool AcceptsAnyRowCount = false
     ) : ScriptCommand(Line)
     {
-        public override IEnumerable<string> Uses => Variables;
+        public override IEnumerable<string> RequiredVariables => Variables;
     }
 
     /// <summary>A sync point in a pipeline, which ends the implicit transaction before it.</summary>
     internal sealed record Sync(int Line) : ScriptCommand(Line)
     {
-        public override IEnumerable<string> Uses => [];
+        public override IEnumerable<string> RequiredVariables => [];
     }
 
     /// <param name="Branches">The first branch whose condition is true runs. The last condition is always true.</param>
     internal sealed record If(int Line, IReadOnlyList<Branch> Branches) : ScriptCommand(Line)
     {
-        public override IEnumerable<string> Uses => Branches.SelectMany(branch => branch.Variables);
+        public override IEnumerable<string> RequiredVariables => Branches.SelectMany(branch => branch.Variables);
 
-        public override IEnumerable<ScriptCommand> WithInner() =>
-            [this, .. Branches.SelectMany(branch => branch.Commands).SelectMany(command => command.WithInner())];
+        public override IEnumerable<ScriptCommand> Flatten() =>
+            [this, .. Branches.SelectMany(branch => branch.Commands).SelectMany(command => command.Flatten())];
     }
 
     /// <summary>SQL commands that are sent together, and the variable assignments between them.</summary>
@@ -65,9 +65,9 @@ internal abstract record ScriptCommand(int Line)
         /// <summary>The statements of the pipeline's SQL commands, in order.</summary>
         public IReadOnlyList<Statement> Statements { get; } = [.. Commands.OfType<Sql>().Select(sql => sql.Statement)];
 
-        public override IEnumerable<string> Uses => [];
+        public override IEnumerable<string> RequiredVariables => [];
 
-        public override IEnumerable<ScriptCommand> WithInner() => [this, .. Commands];
+        public override IEnumerable<ScriptCommand> Flatten() => [this, .. Commands];
     }
 
     /// <param name="Variables">Variables in the condition.</param>

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>Runs a script's commands on a connection.</summary>
 internal sealed class ScriptExecutor(TimeProvider time)
 {
-    /// <exception cref="OutsideFailedException">
+    /// <exception cref="ExternalFailureException">
     /// A command failed to evaluate. The message includes the line number.
     /// </exception>
     public async Task RunAsync(
@@ -42,7 +42,9 @@ internal sealed class ScriptExecutor(TimeProvider time)
             {
                 if (command is ScriptCommand.If choice)
                 {
-                    var branch = choice.Branches.FirstOrDefault(one => one.Condition.Evaluate(context).IsTrue);
+                    var branch = choice.Branches.FirstOrDefault(candidate =>
+                        candidate.Condition.Evaluate(context).IsTrue
+                    );
                     if (branch is not null)
                         await RunAsync(file, branch.Commands, context, connection, cancellation);
                 }
@@ -51,7 +53,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
             }
             catch (ScriptException e)
             {
-                throw new OutsideFailedException($"{file.Path}:{command.Line}: {e.Message}", e);
+                throw new ExternalFailureException($"{file.Path}:{command.Line}: {e.Message}", e);
             }
         }
     }
@@ -97,7 +99,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var batch = await connection.BatchAsync(pipeline.Statements, cancellation);
+        var batch = await connection.GetBatchAsync(pipeline.Statements, cancellation);
         var part = 0;
         foreach (var command in pipeline.Commands)
         {
@@ -128,7 +130,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var command = await connection.CommandAsync(sql.Statement, cancellation);
+        var command = await connection.GetCommandAsync(sql.Statement, cancellation);
         for (var i = 0; i < sql.Variables.Count; i++)
             command.Set(i, context.Get(sql.Variables[i]).ToSql());
         if (sql.Prefix is null)
@@ -144,7 +146,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
             for (var i = 0; i < reader.FieldCount; i++)
                 columns[reader.GetName(i)] = reader.IsDBNull(i) ? null : reader.GetString(i);
 
-        if (rows != 1 && !sql.TakesAnyRows)
+        if (rows != 1 && !sql.AcceptsAnyRowCount)
             throw new ScriptException($"\\gset expected one row, got {rows}; \\aset accepts any number");
         foreach (var (name, value) in columns)
             context.Set(sql.Prefix + name, new ScriptValue(value));

@@ -5,7 +5,7 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>A parsed script, which is one transaction of the workload.</summary>
 internal sealed class ScriptFile
 {
-    private const int MostLength = 1_000_000;
+    private const int MaxLength = 1_000_000;
 
     private ScriptFile(string path, IReadOnlyList<ScriptCommand> commands)
     {
@@ -27,7 +27,7 @@ internal sealed class ScriptFile
 
     public bool HasTransactions =>
         Commands
-            .SelectMany(command => command.WithInner())
+            .SelectMany(command => command.Flatten())
             .OfType<ScriptCommand.Sql>()
             .Any(s => s.Boundary != TransactionBoundary.None);
 
@@ -35,31 +35,31 @@ internal sealed class ScriptFile
     /// True if the script is a single statement or a single transaction block, so that it can be retried from the
     /// start.
     /// </summary>
-    public bool IsOneTransaction => Count(Commands, isInside: false).Transactions == 1;
+    public bool IsOneTransaction => CountTransactions(Commands, isInside: false).Transactions == 1;
 
     /// <exception cref="BadInputException">The file is unreadable or has a syntax error.</exception>
     public static ScriptFile Read(string path)
     {
         var text = TextFile.Read(path);
-        return text.Length <= MostLength
+        return text.Length <= MaxLength
             ? new ScriptFile(path, ScriptParser.Parse(path, text))
-            : throw new BadInputException($"{path}: script is longer than {MostLength} characters");
+            : throw new BadInputException($"{path}: script is longer than {MaxLength} characters");
     }
 
     /// <summary>The variables that the script uses before they are set, with the line of their first use.</summary>
     /// <param name="set">The names already set. This script's names are added to it.</param>
-    public IReadOnlyDictionary<string, int> FindNeeds(ScriptNames set)
+    public IReadOnlyDictionary<string, int> FindRequiredVariables(AssignedVariables set)
     {
-        Dictionary<string, int> needs = [];
+        Dictionary<string, int> required = [];
         Find(Commands);
-        return needs;
+        return required;
 
         void Find(IReadOnlyList<ScriptCommand> commands)
         {
             foreach (var command in commands)
             {
-                foreach (var name in command.Uses.Where(name => !set.Has(name)))
-                    needs.TryAdd(name, command.Line);
+                foreach (var name in command.RequiredVariables.Where(name => !set.Contains(name)))
+                    required.TryAdd(name, command.Line);
                 set.Add(command);
 
                 if (command is ScriptCommand.Pipeline pipeline)
@@ -75,24 +75,27 @@ internal sealed class ScriptFile
     /// <summary>
     /// Number of transactions on the longest path through the commands, and whether one is open at the end.
     /// </summary>
-    private static (int Transactions, bool IsInside) Count(IReadOnlyList<ScriptCommand> commands, bool isInside)
+    private static (int Transactions, bool IsInside) CountTransactions(
+        IReadOnlyList<ScriptCommand> commands,
+        bool isInside
+    )
     {
         var count = 0;
         foreach (var command in commands)
         {
             if (command is ScriptCommand.If branches)
             {
-                var all = branches.Branches.Select(branch => Count(branch.Commands, isInside)).ToArray();
-                count += all.Max(one => one.Transactions);
+                var all = branches.Branches.Select(branch => CountTransactions(branch.Commands, isInside)).ToArray();
+                count += all.Max(item => item.Transactions);
                 isInside = all[0].IsInside;
             }
             else if (command is ScriptCommand.Pipeline pipeline)
             {
-                foreach (var part in PartsOf(pipeline))
+                foreach (var part in SplitAtSync(pipeline))
                 {
                     // Pipelined commands without a BEGIN form one transaction.
-                    var (inner, ends) = Count(part, isInside);
-                    count += part.Any(one => one is ScriptCommand.Sql { Boundary: not TransactionBoundary.None })
+                    var (inner, ends) = CountTransactions(part, isInside);
+                    count += part.Any(item => item is ScriptCommand.Sql { Boundary: not TransactionBoundary.None })
                         ? inner
                         : Math.Min(inner, 1);
                     isInside = ends;
@@ -110,7 +113,7 @@ internal sealed class ScriptFile
         return (count, isInside);
     }
 
-    private static IEnumerable<IReadOnlyList<ScriptCommand>> PartsOf(ScriptCommand.Pipeline pipeline)
+    private static IEnumerable<IReadOnlyList<ScriptCommand>> SplitAtSync(ScriptCommand.Pipeline pipeline)
     {
         List<ScriptCommand> part = [];
         foreach (var command in pipeline.Commands)

@@ -10,12 +10,12 @@ namespace Dcp.Workload.Workloads.Script;
 internal sealed record ScriptFunction(
     string Name,
     string Signature,
-    int LeastArguments,
-    int MostArguments,
+    int MinArguments,
+    int MaxArguments,
     Func<Random, ScriptValue[], ScriptValue> Evaluate
 )
 {
-    private const int Any = 100;
+    private const int MaxVariadicArguments = 100;
 
     private static readonly ScriptFunction[] All =
     [
@@ -24,7 +24,7 @@ internal sealed record ScriptFunction(
         ),
         new("double", "double(x)", 1, 1, (_, a) => new(a[0].ToDouble())),
         new("exp", "exp(x)", 1, 1, (_, a) => new(Math.Exp(a[0].ToDouble()))),
-        new("greatest", "greatest(x, ...)", 1, Any, (_, a) => Extreme(a, Math.Max, Math.Max)),
+        new("greatest", "greatest(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Max, Math.Max)),
         new("hash", "hash(x, seed)", 2, 2, (_, a) => new(ScriptHash.Murmur2(a[0].ToInteger(), a[1].ToInteger()))),
         new("hash_fnv1a", "hash_fnv1a(x, seed)", 2, 2, (_, a) =>
             new(ScriptHash.Fnv1a(a[0].ToInteger(), a[1].ToInteger()))
@@ -33,13 +33,13 @@ internal sealed record ScriptFunction(
             new(ScriptHash.Murmur2(a[0].ToInteger(), a[1].ToInteger()))
         ),
         new("int", "int(x)", 1, 1, (_, a) => new(a[0].ToInteger())),
-        new("least", "least(x, ...)", 1, Any, (_, a) => Extreme(a, Math.Min, Math.Min)),
+        new("least", "least(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Min, Math.Min)),
         new("ln", "ln(x)", 1, 1, (_, a) => new(Math.Log(a[0].ToDouble()))),
-        new("max", "max(x, ...)", 1, Any, (_, a) => Extreme(a, Math.Max, Math.Max)),
-        new("min", "min(x, ...)", 1, Any, (_, a) => Extreme(a, Math.Min, Math.Min)),
+        new("max", "max(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Max, Math.Max)),
+        new("min", "min(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Min, Math.Min)),
         new("mod", "mod(i, j)", 2, 2, (_, a) => ScriptOperator.Remainder(a[0].ToInteger(), a[1].ToInteger())),
         new("permute", "permute(i, size, seed)", 3, 3, (_, a) =>
-            new(Permutation.Of(a[0].ToInteger(), a[1].ToInteger(), a[2].ToInteger()))
+            new(Permutation.Permute(a[0].ToInteger(), a[1].ToInteger(), a[2].ToInteger()))
         ),
         new("pi", "pi()", 0, 0, (_, _) => new(Math.PI)),
         new("pow", "pow(x, y)", 2, 2, (_, a) => new(Math.Pow(a[0].ToDouble(), a[1].ToDouble()))),
@@ -64,7 +64,7 @@ internal sealed record ScriptFunction(
         All.Any(function =>
             function.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
             && function.Signature.EndsWith(", seed)", StringComparison.Ordinal)
-            && arguments == function.MostArguments - 1
+            && arguments == function.MaxArguments - 1
         );
 
     /// <exception cref="ScriptException">The function is unknown, or the number of arguments is wrong.</exception>
@@ -74,7 +74,7 @@ internal sealed record ScriptFunction(
             ?? throw new ScriptException(
                 $"unknown function {name}; available: {string.Join(", ", All.Select(f => f.Signature))}"
             );
-        return arguments >= function.LeastArguments && arguments <= function.MostArguments
+        return arguments >= function.MinArguments && arguments <= function.MaxArguments
             ? function
             : throw new ScriptException(
                 $"function {name} does not take {arguments} arguments; expected {function.Signature}"
@@ -88,10 +88,10 @@ internal sealed record ScriptFunction(
 
     private static ScriptValue Extreme(
         ScriptValue[] values,
-        Func<long, long, long> ofIntegers,
-        Func<double, double, double> ofDoubles
+        Func<long, long, long> onIntegers,
+        Func<double, double, double> onDoubles
     ) =>
         values.All(v => v.IsInteger)
-            ? new(values.Select(v => v.ToInteger()).Aggregate(ofIntegers))
-            : new(values.Select(v => v.ToDouble()).Aggregate(ofDoubles));
+            ? new(values.Select(v => v.ToInteger()).Aggregate(onIntegers))
+            : new(values.Select(v => v.ToDouble()).Aggregate(onDoubles));
 }

@@ -2,12 +2,12 @@ namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>A binary operator, with pgbench's precedence.</summary>
 /// <param name="Precedence">Higher values bind more tightly.</param>
-/// <param name="OfDoubles">Null for an integer-only operator.</param>
+/// <param name="OnDoubles">Null for an integer-only operator.</param>
 internal sealed record ScriptOperator(
     string Symbol,
     int Precedence,
-    Func<long, long, ScriptValue> OfIntegers,
-    Func<double, double, ScriptValue>? OfDoubles
+    Func<long, long, ScriptValue> OnIntegers,
+    Func<double, double, ScriptValue>? OnDoubles
 )
 {
     public const int Or = 1;
@@ -26,14 +26,14 @@ internal sealed record ScriptOperator(
         Compare("!=", (a, b) => a != b, (a, b) => a != b),
         Compare("<=", (a, b) => a <= b, (a, b) => a <= b),
         Compare(">=", (a, b) => a >= b, (a, b) => a >= b),
-        OfBits("<<", (a, b) => a << (int)b),
-        OfBits(">>", (a, b) => a >> (int)b),
+        Bitwise("<<", (a, b) => a << (int)b),
+        Bitwise(">>", (a, b) => a >> (int)b),
         Compare("<", (a, b) => a < b, (a, b) => a < b),
         Compare(">", (a, b) => a > b, (a, b) => a > b),
         Compare("=", (a, b) => a == b, (a, b) => a == b),
-        OfBits("|", (a, b) => a | b),
-        OfBits("#", (a, b) => a ^ b),
-        OfBits("&", (a, b) => a & b),
+        Bitwise("|", (a, b) => a | b),
+        Bitwise("#", (a, b) => a ^ b),
+        Bitwise("&", (a, b) => a & b),
         new("+", Sum, (a, b) => new(checked(a + b)), (a, b) => new(a + b)),
         new("-", Sum, (a, b) => new(checked(a - b)), (a, b) => new(a - b)),
         new("*", Product, (a, b) => new(checked(a * b)), (a, b) => new(a * b)),
@@ -51,12 +51,12 @@ internal sealed record ScriptOperator(
         if (left.IsNull || right.IsNull)
             return default;
         (left, right) = (left.ToNumber(), right.ToNumber());
-        if (OfDoubles is not null && !(left.IsInteger && right.IsInteger))
-            return OfDoubles(left.ToDouble(), right.ToDouble());
+        if (OnDoubles is not null && !(left.IsInteger && right.IsInteger))
+            return OnDoubles(left.ToDouble(), right.ToDouble());
         var (a, b) = (left.ToInteger(), right.ToInteger());
         try
         {
-            return OfIntegers(a, b);
+            return OnIntegers(a, b);
         }
         catch (OverflowException e)
         {
@@ -82,10 +82,10 @@ internal sealed record ScriptOperator(
 
     private static ScriptOperator Compare(
         string symbol,
-        Func<long, long, bool> whole,
-        Func<double, double, bool> other
-    ) => new(symbol, Comparison, (a, b) => new(whole(a, b)), (a, b) => new(other(a, b)));
+        Func<long, long, bool> onIntegers,
+        Func<double, double, bool> onDoubles
+    ) => new(symbol, Comparison, (a, b) => new(onIntegers(a, b)), (a, b) => new(onDoubles(a, b)));
 
-    private static ScriptOperator OfBits(string symbol, Func<long, long, long> compute) =>
+    private static ScriptOperator Bitwise(string symbol, Func<long, long, long> compute) =>
         new(symbol, Bits, (a, b) => new(compute(a, b)), null);
 }

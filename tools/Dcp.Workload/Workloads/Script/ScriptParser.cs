@@ -9,12 +9,12 @@ namespace Dcp.Workload.Workloads.Script;
 /// </summary>
 internal sealed class ScriptParser
 {
-    private const string Allowed =
+    private const string SyntaxHint =
         "use \\set, \\sleep, \\gset, \\aset, \\if, \\elif, \\else, \\endif, "
         + "\\startpipeline, \\syncpipeline or \\endpipeline";
 
     private const string EndPipeline = "\\endpipeline";
-    private const int MostDepth = 100;
+    private const int MaxDepth = 100;
 
     private readonly ScriptText _text;
     private int _depth;
@@ -31,8 +31,8 @@ internal sealed class ScriptParser
         ScriptParser parser = new(file, text);
         var (commands, closing) = parser.ReadBlock();
         if (closing is not null)
-            throw parser._text.Error(closing.Line, $"{closing.Word} without {closing.Begin} before it");
-        if (!commands.SelectMany(command => command.WithInner()).Any(command => command is ScriptCommand.Sql))
+            throw parser._text.Error(closing.Line, $"{closing.Word} without {closing.OpeningCommand} before it");
+        if (!commands.SelectMany(command => command.Flatten()).Any(command => command is ScriptCommand.Sql))
             throw ScriptText.Error(file, 1, "the script contains no SQL command");
         if (parser.CheckTransactions(commands, null) is int line)
             throw parser._text.Error(
@@ -43,23 +43,23 @@ internal sealed class ScriptParser
     }
 
     /// <summary>Reads to the end of the script, or of a pipeline or <c>\if</c> branch.</summary>
-    private (List<ScriptCommand> Commands, Closing? End) ReadBlock()
+    private (List<ScriptCommand> Commands, BlockEnd? End) ReadBlock()
     {
         List<ScriptCommand> commands = [];
         while (true)
         {
-            _text.SkipBlanks();
+            _text.SkipWhitespace();
             if (_text.IsAtEnd)
                 return (commands, null);
             if (_text.Current == ';')
             {
-                _text.At++;
+                _text.Position++;
                 continue;
             }
 
             if (_text.Current != '\\')
             {
-                commands.Add(new SqlReader(_text).Read());
+                commands.Add(new ScriptSqlReader(_text).Read());
                 continue;
             }
 
@@ -67,7 +67,7 @@ internal sealed class ScriptParser
             var meta = _text.ReadLine();
             var word = meta.Split((char[]?)null, 2)[0];
             if (word is "\\elif" or "\\else" or "\\endif" or EndPipeline)
-                return (commands, new Closing(line, word, meta[word.Length..].Trim()));
+                return (commands, new BlockEnd(line, word, meta[word.Length..].Trim()));
             commands.Add(
                 word switch
                 {
@@ -86,12 +86,12 @@ internal sealed class ScriptParser
         _isInPipeline = false;
         if (end is not { Word: EndPipeline })
             throw _text.Error(line, $"\\startpipeline without a matching {EndPipeline}");
-        var wrong = commands.Find(command =>
+        var misplaced = commands.Find(command =>
             command is not (ScriptCommand.Set or ScriptCommand.Sync or ScriptCommand.Sql { Prefix: null })
         );
-        if (wrong is not null)
+        if (misplaced is not null)
             throw _text.Error(
-                wrong.Line,
+                misplaced.Line,
                 "only SQL commands, \\set and \\syncpipeline are allowed in a pipeline, which cannot wait for results"
             );
         return commands.Any(command => command is ScriptCommand.Sql)
@@ -101,35 +101,35 @@ internal sealed class ScriptParser
 
     private ScriptCommand.If ReadIf(int line, string condition)
     {
-        if (++_depth > MostDepth)
-            throw _text.Error(line, $"\\if is nested more than {MostDepth} levels deep");
+        if (++_depth > MaxDepth)
+            throw _text.Error(line, $"\\if is nested more than {MaxDepth} levels deep");
         List<ScriptCommand.Branch> branches = [];
         var (at, text, isElse) = (line, condition, false);
         while (true)
         {
-            var (expression, variables) = isElse ? (Always, []) : ReadCondition(at, text);
+            var (expression, variables) = isElse ? (AlwaysTrue, []) : ReadCondition(at, text);
             var (commands, end) = ReadBlock();
             branches.Add(new ScriptCommand.Branch(expression, variables, commands));
             if (end is null)
                 throw _text.Error(line, "\\if without a matching \\endif");
             if (end.Word == EndPipeline)
-                throw _text.Error(end.Line, $"{EndPipeline} without {end.Begin} before it");
-            if (end.Word != "\\elif" && end.Rest.Length > 0)
+                throw _text.Error(end.Line, $"{EndPipeline} without {end.OpeningCommand} before it");
+            if (end.Word != "\\elif" && end.Argument.Length > 0)
                 throw _text.Error(end.Line, $"unexpected argument after {end.Word}");
             if (end.Word == "\\endif")
                 break;
             if (isElse)
                 throw _text.Error(end.Line, $"{end.Word} cannot follow \\else; expected \\endif");
-            (at, text, isElse) = (end.Line, end.Rest, end.Word == "\\else");
+            (at, text, isElse) = (end.Line, end.Argument, end.Word == "\\else");
         }
 
         _depth--;
         if (!isElse)
-            branches.Add(new ScriptCommand.Branch(Always, [], []));
+            branches.Add(new ScriptCommand.Branch(AlwaysTrue, [], []));
         return new ScriptCommand.If(line, branches);
     }
 
-    private static Expression Always { get; } = new Expression.Constant(new ScriptValue(true));
+    private static Expression AlwaysTrue { get; } = new Expression.Constant(new ScriptValue(true));
 
     private (Expression Expression, IReadOnlyList<string> Variables) ReadCondition(int line, string text)
     {
@@ -163,7 +163,7 @@ internal sealed class ScriptParser
                 case "\\gset" or "\\aset":
                     throw _text.Error(line, $"{words[0]} must follow a SQL command, in place of its semicolon");
                 default:
-                    throw _text.Error(line, $"{words[0]} is not supported; {Allowed}");
+                    throw _text.Error(line, $"{words[0]} is not supported; {SyntaxHint}");
             }
         }
         catch (ScriptException e)
@@ -213,33 +213,33 @@ internal sealed class ScriptParser
     }
 
     /// <summary>Checks that every path through the script ends each transaction that it begins.</summary>
-    /// <param name="begun">The line where the open transaction began; null if none is open.</param>
+    /// <param name="openedAtLine">The line where the open transaction began; null if none is open.</param>
     /// <returns>The same information after these commands.</returns>
-    private int? CheckTransactions(IReadOnlyList<ScriptCommand> commands, int? begun)
+    private int? CheckTransactions(IReadOnlyList<ScriptCommand> commands, int? openedAtLine)
     {
         foreach (var command in commands)
         {
             if (command is ScriptCommand.If branches)
             {
-                int?[] ends = [.. branches.Branches.Select(branch => CheckTransactions(branch.Commands, begun))];
+                int?[] ends = [.. branches.Branches.Select(branch => CheckTransactions(branch.Commands, openedAtLine))];
                 if (ends.Any(end => end is null) && ends.Any(end => end is not null))
                     throw _text.Error(
                         command.Line,
                         "one branch of this \\if leaves a transaction open and another does not"
                     );
-                begun = ends[0];
+                openedAtLine = ends[0];
             }
             else if (command is ScriptCommand.Pipeline pipeline)
-                begun = CheckTransactions(pipeline.Commands, begun);
+                openedAtLine = CheckTransactions(pipeline.Commands, openedAtLine);
             else if (command is ScriptCommand.Sql sql)
-                begun = Check(sql, begun);
+                openedAtLine = Check(sql, openedAtLine);
         }
 
-        return begun;
+        return openedAtLine;
     }
 
-    private int? Check(ScriptCommand.Sql sql, int? begun) =>
-        (sql.Boundary, begun) switch
+    private int? Check(ScriptCommand.Sql sql, int? openedAtLine) =>
+        (sql.Boundary, openedAtLine) switch
         {
             (TransactionBoundary.Begins, int line) => throw _text.Error(
                 sql.Line,
@@ -251,14 +251,14 @@ internal sealed class ScriptParser
                 "there is no transaction in progress to end here"
             ),
             (TransactionBoundary.Ends, _) => null,
-            _ => begun,
+            _ => openedAtLine,
         };
 
     /// <summary>The meta-command that closes a branch or pipeline.</summary>
-    /// <param name="Rest">The text after the command, such as a condition.</param>
-    private sealed record Closing(int Line, string Word, string Rest)
+    /// <param name="Argument">The text after the command, such as a condition.</param>
+    private sealed record BlockEnd(int Line, string Word, string Argument)
     {
         /// <summary>The command that must come before it.</summary>
-        public string Begin => Word == EndPipeline ? "a \\startpipeline" : "an \\if";
+        public string OpeningCommand => Word == EndPipeline ? "a \\startpipeline" : "an \\if";
     }
 }

@@ -11,10 +11,16 @@ internal sealed class ScriptRun(
     /// <remarks>Each client has its own random stream, which is reproducible from the seed.</remarks>
     public IWorkloadClient CreateClient(int number, Random random, TimeProvider time)
     {
-        Dictionary<string, ScriptValue> own = new(variables)
+        Dictionary<string, ScriptValue> clientVariables = new(variables)
         {
             [ScriptArguments.ClientId] = new ScriptValue((long)number),
         };
-        return new ScriptClient(choices, own, autocommit, new Random(unchecked((seed * 397) ^ (number * 7919))), time);
+        return new ScriptClient(
+            choices,
+            clientVariables,
+            autocommit,
+            new Random(unchecked((seed * 397) ^ (number * 7919))),
+            time
+        );
     }
 }

@@ -5,27 +5,29 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>A script's text and the current read position.</summary>
 internal sealed class ScriptText(string file, string text)
 {
-    private int _counted;
+    private int _countedUpTo;
     private int _line = 1;
 
     public string Text => text;
 
-    public int At { get; set; }
+    public int Position { get; set; }
 
-    public bool IsAtEnd => At >= text.Length;
+    public bool IsAtEnd => Position >= text.Length;
 
-    public char Current => At < text.Length ? text[At] : '\0';
+    public char Current => Position < text.Length ? text[Position] : '\0';
 
-    public char Next => At + 1 < text.Length ? text[At + 1] : '\0';
+    public char Next => Position + 1 < text.Length ? text[Position + 1] : '\0';
 
-    /// <summary>The line number of <see cref="At"/>, starting at 1. The position must only move forward.</summary>
+    /// <summary>
+    /// The line number of <see cref="Position"/>, starting at 1. The position must only move forward.
+    /// </summary>
     public int Line
     {
         get
         {
-            var end = Math.Min(At, text.Length);
-            _line += text.AsSpan(_counted, end - _counted).Count('\n');
-            _counted = end;
+            var end = Math.Min(Position, text.Length);
+            _line += text.AsSpan(_countedUpTo, end - _countedUpTo).Count('\n');
+            _countedUpTo = end;
             return _line;
         }
     }
@@ -35,22 +37,22 @@ internal sealed class ScriptText(string file, string text)
     public BadInputException Error(int line, string message) => Error(file, line, message);
 
     /// <summary>Skips whitespace and comments.</summary>
-    public void SkipBlanks()
+    public void SkipWhitespace()
     {
-        while (!IsAtEnd && (char.IsWhiteSpace(Current) || SkipComment()))
+        while (!IsAtEnd && (char.IsWhiteSpace(Current) || TrySkipComment()))
         {
             if (char.IsWhiteSpace(Current))
-                At++;
+                Position++;
         }
     }
 
     /// <summary>Skips a line comment or a (possibly nested) block comment, if one starts here.</summary>
-    public bool SkipComment()
+    public bool TrySkipComment()
     {
         if (Current == '-' && Next == '-')
         {
-            var end = text.IndexOf('\n', At);
-            At = end < 0 ? text.Length : end;
+            var end = text.IndexOf('\n', Position);
+            Position = end < 0 ? text.Length : end;
             return true;
         }
 
@@ -69,7 +71,7 @@ internal sealed class ScriptText(string file, string text)
                 _ => 0,
             };
             depth += change;
-            At += change == 0 ? 1 : 2;
+            Position += change == 0 ? 1 : 2;
         } while (depth > 0);
         return true;
     }
@@ -77,15 +79,15 @@ internal sealed class ScriptText(string file, string text)
     /// <summary>Consumes the rest of the line, including lines continued with a backslash.</summary>
     public string ReadLine()
     {
-        var start = At;
+        var start = Position;
         do
         {
-            var end = text.IndexOf('\n', At);
-            At = end < 0 ? text.Length : end + 1;
-        } while (!IsAtEnd && text.AsSpan(start, At - start).TrimEnd("\r\n").EndsWith("\\"));
+            var end = text.IndexOf('\n', Position);
+            Position = end < 0 ? text.Length : end + 1;
+        } while (!IsAtEnd && text.AsSpan(start, Position - start).TrimEnd("\r\n").EndsWith("\\"));
 
         // A lone backslash continues its line. If the next line is empty, the backslash itself is the command.
-        var line = text[start..At]
+        var line = text[start..Position]
             .Replace("\\\r\n", " ", StringComparison.Ordinal)
             .Replace("\\\n", " ", StringComparison.Ordinal)
             .Trim();

@@ -8,18 +8,18 @@ internal readonly record struct ScriptValue
     private readonly string? _text;
     private readonly long _integer;
     private readonly double _double;
-    private readonly Kinds _kind;
+    private readonly ScalarKind _kind;
 
-    public ScriptValue(long value) => (_kind, _integer) = (Kinds.Integer, value);
+    public ScriptValue(long value) => (_kind, _integer) = (ScalarKind.Integer, value);
 
-    public ScriptValue(double value) => (_kind, _double) = (Kinds.Double, value);
+    public ScriptValue(double value) => (_kind, _double) = (ScalarKind.Double, value);
 
-    public ScriptValue(bool value) => (_kind, _integer) = (Kinds.Boolean, value ? 1 : 0);
+    public ScriptValue(bool value) => (_kind, _integer) = (ScalarKind.Boolean, value ? 1 : 0);
 
     /// <summary>Text from an argument or column. Expressions treat it as a number if it parses as one.</summary>
-    public ScriptValue(string? text) => (_kind, _text) = (text is null ? Kinds.Null : Kinds.Text, text);
+    public ScriptValue(string? text) => (_kind, _text) = (text is null ? ScalarKind.Null : ScalarKind.Text, text);
 
-    private enum Kinds
+    private enum ScalarKind
     {
         Null,
         Integer,
@@ -28,17 +28,17 @@ internal readonly record struct ScriptValue
         Boolean,
     }
 
-    public bool IsNull => _kind == Kinds.Null;
+    public bool IsNull => _kind == ScalarKind.Null;
 
     /// <summary>True for a boolean, or for text that parses as one.</summary>
-    public bool IsBoolean => _kind == Kinds.Boolean || (_kind == Kinds.Text && ReadBoolean() is not null);
+    public bool IsBoolean => _kind == ScalarKind.Boolean || (_kind == ScalarKind.Text && ReadBoolean() is not null);
 
     /// <summary>The value as a condition. NULL and 0 are false.</summary>
     public bool IsTrue =>
         !IsNull
         && (IsBoolean ? ToBoolean() : ToNumber() is var number && (number._integer != 0 || number._double != 0));
 
-    public bool IsInteger => _kind == Kinds.Integer;
+    public bool IsInteger => _kind == ScalarKind.Integer;
 
     /// <summary>
     /// The text sent to the database, or null for NULL. As in pgbench, floating-point numbers have 15 digits.
@@ -46,18 +46,18 @@ internal readonly record struct ScriptValue
     public string? ToSql() =>
         _kind switch
         {
-            Kinds.Integer => _integer.ToString(CultureInfo.InvariantCulture),
-            Kinds.Double => _double.ToString("G15", CultureInfo.InvariantCulture),
-            Kinds.Boolean => _integer != 0 ? "true" : "false",
+            ScalarKind.Integer => _integer.ToString(CultureInfo.InvariantCulture),
+            ScalarKind.Double => _double.ToString("G15", CultureInfo.InvariantCulture),
+            ScalarKind.Boolean => _integer != 0 ? "true" : "false",
             _ => _text,
         };
 
     /// <exception cref="ScriptException">The value is not a number.</exception>
     public ScriptValue ToNumber()
     {
-        if (_kind is Kinds.Integer or Kinds.Double)
+        if (_kind is ScalarKind.Integer or ScalarKind.Double)
             return this;
-        if (_kind == Kinds.Boolean)
+        if (_kind == ScalarKind.Boolean)
             throw new ScriptException($"{ToSql()} is not a number");
         if (long.TryParse(_text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer))
             return new ScriptValue(integer);
@@ -68,7 +68,7 @@ internal readonly record struct ScriptValue
 
     /// <exception cref="ScriptException">The value is not a boolean.</exception>
     public bool ToBoolean() =>
-        _kind == Kinds.Boolean
+        _kind == ScalarKind.Boolean
             ? _integer != 0
             : ReadBoolean() ?? throw new ScriptException($"'{ToSql() ?? "NULL"}' is neither true nor false");
 

@@ -30,34 +30,38 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
             async checks =>
             {
                 foreach (var query in queries)
-                    checks.Add(await CheckAsync(query, ClaimOf(query, lines), cancellation));
+                    checks.Add(await CheckAsync(query, GetInvariant(query, lines), cancellation));
             },
             cancellation
         );
     }
 
-    private async Task<WorkloadCheck> CheckAsync(ScriptCommand.Sql query, string claim, CancellationToken cancellation)
+    private async Task<WorkloadCheck> CheckAsync(
+        ScriptCommand.Sql query,
+        string invariant,
+        CancellationToken cancellation
+    )
     {
-        long wrong = 0;
+        long violations = 0;
         List<string> examples = [];
         await using var command = query.Statement.CreateCommand(connection);
         await using var reader = await command.ExecuteReaderAsync(cancellation);
         while (await reader.ReadAsync(cancellation))
         {
-            wrong++;
-            if (examples.Count < VerificationQueries.MostExamples)
+            violations++;
+            if (examples.Count < VerificationQueries.MaxExamples)
                 examples.Add(
-                    string.Join(", ", Enumerable.Range(0, reader.FieldCount).Select(column => Text(reader, column)))
+                    string.Join(", ", Enumerable.Range(0, reader.FieldCount).Select(column => ReadText(reader, column)))
                 );
         }
 
-        return new WorkloadCheck(claim, wrong, wrong, examples);
+        return new WorkloadCheck(invariant, violations, violations, examples);
     }
 
-    private static string Text(NpgsqlDataReader reader, int column) =>
+    private static string ReadText(NpgsqlDataReader reader, int column) =>
         reader.IsDBNull(column) ? "NULL" : reader.GetString(column);
 
-    private static string ClaimOf(ScriptCommand.Sql query, string[] lines)
+    private static string GetInvariant(ScriptCommand.Sql query, string[] lines)
     {
         var above = query.Line >= 2 ? lines[query.Line - 2].Trim() : "";
         return above.StartsWith("--", StringComparison.Ordinal)

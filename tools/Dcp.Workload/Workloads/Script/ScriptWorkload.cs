@@ -28,11 +28,13 @@ internal sealed class ScriptWorkload : IWorkload
         Arguments =
         [
             .. choices
-                .SelectMany(FindNeeds)
-                .GroupBy(need => need.Variable)
-                .Select(same => WorkloadArgument.Text(same.Key, null, $"variable :{same.Key} at {same.First().Place}")),
+                .SelectMany(FindRequiredVariables)
+                .GroupBy(required => required.Variable)
+                .Select(grouping =>
+                    WorkloadArgument.Text(grouping.Key, null, $"variable :{grouping.Key} at {grouping.First().Place}")
+                ),
             Scale,
-            .. Seeds(),
+            .. CreateSeedArguments(),
             WorkloadArgument.Flag(
                 WorkloadArgument.TransactionPooling,
                 "disable prepared statements, for a pooler in transaction mode"
@@ -71,13 +73,13 @@ internal sealed class ScriptWorkload : IWorkload
                 $"scripts do not create tables: create them yourself, or put the SQL in {InitPath}"
             );
         var file = ScriptFile.Read(InitPath);
-        if (FindNeeds(new ScriptChoice(1, [file])).FirstOrDefault() is (string variable, string place))
+        if (FindRequiredVariables(new ScriptChoice(1, [file])).FirstOrDefault() is (string variable, string location))
             throw new BadInputException(
-                $"{place}: variable :{variable} is not set; only :scale is predefined, so set it with \\set"
+                $"{location}: variable :{variable} is not set; only :scale is predefined, so set it with \\set"
             );
         progress.Report($"running {InitPath}");
         ScriptContext context = new(new Random());
-        context.Set(ScriptArguments.Scale, new ScriptValue(arguments.Long(ScriptArguments.Scale)));
+        context.Set(ScriptArguments.Scale, new ScriptValue(arguments.GetLong(ScriptArguments.Scale)));
         context.Set(ScriptArguments.DefaultSeed, new ScriptValue(0L));
 
         // Not disposed, because the caller owns the connection.
@@ -104,11 +106,11 @@ internal sealed class ScriptWorkload : IWorkload
                 a => a.Name,
                 a =>
                     a.IsNumber
-                        ? new ScriptValue(long.Parse(arguments.Text(a.Name), CultureInfo.InvariantCulture))
-                        : new ScriptValue(arguments.Text(a.Name))
+                        ? new ScriptValue(long.Parse(arguments.GetText(a.Name), CultureInfo.InvariantCulture))
+                        : new ScriptValue(arguments.GetText(a.Name))
             );
         return Task.FromResult<IWorkloadRun>(
-            new ScriptRun(_choices, variables, arguments.Int(ScriptArguments.RandomSeed), autocommit)
+            new ScriptRun(_choices, variables, arguments.GetInt(ScriptArguments.RandomSeed), autocommit)
         );
     }
 
@@ -122,10 +124,11 @@ internal sealed class ScriptWorkload : IWorkload
             : throw new BadInputException($"there is nothing to verify: {VerifyPath} does not exist");
 
     /// <summary>The seeds are chosen once per run, passed to all workers, and recorded in the result.</summary>
-    private IEnumerable<WorkloadArgument> Seeds()
+    private IEnumerable<WorkloadArgument> CreateSeedArguments()
     {
         var usesHashes = _files.Any(file =>
-            file.Commands.SelectMany(c => c.WithInner()).Any(c => c.Uses.Contains(ScriptArguments.DefaultSeed))
+            file.Commands.SelectMany(c => c.Flatten())
+                .Any(c => c.RequiredVariables.Contains(ScriptArguments.DefaultSeed))
         );
         string[] names = usesHashes
             ? [ScriptArguments.RandomSeed, ScriptArguments.DefaultSeed]
@@ -145,15 +148,16 @@ internal sealed class ScriptWorkload : IWorkload
     /// Variables that are used without being set, and where they are first used. Files that run in sequence share
     /// variables.
     /// </summary>
-    private static IEnumerable<(string Variable, string Place)> FindNeeds(ScriptChoice choice)
+    private static IEnumerable<(string Variable, string Place)> FindRequiredVariables(ScriptChoice choice)
     {
-        ScriptNames set = new();
+        AssignedVariables set = new();
         return choice
             .Files.SelectMany(file =>
-                file.FindNeeds(set).Select(need => (Variable: need.Key, Place: $"{file.Path}:{need.Value}"))
+                file.FindRequiredVariables(set)
+                    .Select(required => (Variable: required.Key, Place: $"{file.Path}:{required.Value}"))
             )
-            .Where(need =>
-                need.Variable
+            .Where(required =>
+                required.Variable
                     is not (
                         ScriptArguments.Scale
                         or ScriptArguments.RandomSeed

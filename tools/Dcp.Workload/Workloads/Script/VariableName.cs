@@ -10,12 +10,12 @@ internal static class VariableName
     public static string ReadAt(string text, int start)
     {
         var end = start;
-        while (end < text.Length && IsPart(text[end]) && !(end == start && char.IsAsciiDigit(text[end])))
+        while (end < text.Length && IsNameChar(text[end]) && !(end == start && char.IsAsciiDigit(text[end])))
             end++;
         return start < text.Length ? text[start..end] : "";
     }
 
     public static bool IsValid(string name) => name.Length > 0 && ReadAt(name, 0).Length == name.Length;
 
-    private static bool IsPart(char c) => char.IsAsciiLetterOrDigit(c) || c == '_' || c > 127;
+    private static bool IsNameChar(char c) => char.IsAsciiLetterOrDigit(c) || c == '_' || c > 127;
 }

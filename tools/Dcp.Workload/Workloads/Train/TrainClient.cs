@@ -41,7 +41,7 @@ internal sealed class TrainClient : IWorkloadClient
 
     private async Task AddAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var insert = await connection.CommandAsync(_run.Statements.InsertEvents, cancellation);
+        var insert = await connection.GetCommandAsync(_run.Statements.InsertEvents, cancellation);
         new TrainBatch(_generator, NextBatchSize()).SetParameters(insert);
         var ids = await insert.ReadIdsAsync(cancellation);
         await ThinkAsync(cancellation);
@@ -53,9 +53,9 @@ internal sealed class TrainClient : IWorkloadClient
         // Every selected event is completed, so events finish as fast as they are added and the tables stay the same
         // size.
         var size = NextBatchSize();
-        var place = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.Events - size));
-        var select = await connection.CommandAsync(_run.Statements.SelectOpen, cancellation);
-        var ids = await select.Set<long>(0, size).Set(1, place).ReadIdsAsync(cancellation);
+        var offset = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.Events - size));
+        var select = await connection.GetCommandAsync(_run.Statements.SelectOpen, cancellation);
+        var ids = await select.Set<long>(0, size).Set(1, offset).ReadIdsAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.BeginProcessing, ids, cancellation);
         await ThinkAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.ChangePayloads, ids, cancellation);
@@ -64,7 +64,7 @@ internal sealed class TrainClient : IWorkloadClient
 
     private async Task ArchiveAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var select = await connection.CommandAsync(_run.Statements.SelectEnded, cancellation);
+        var select = await connection.GetCommandAsync(_run.Statements.SelectEnded, cancellation);
         var ids = await select.Set<long>(0, NextBatchSize()).ReadIdsAsync(cancellation);
         await ExecuteAsync(connection, _run.Statements.CopyToArchive, ids, cancellation);
         await ThinkAsync(cancellation);
@@ -81,7 +81,7 @@ internal sealed class TrainClient : IWorkloadClient
     {
         if (ids.Length == 0)
             return;
-        var command = await connection.CommandAsync(statement, cancellation);
+        var command = await connection.GetCommandAsync(statement, cancellation);
         await command.Set(0, ids).ExecuteNonQueryAsync(cancellation);
     }
 

@@ -19,7 +19,7 @@ internal sealed class TrainInitializer(
     private readonly long _events = events;
 
     protected override IReadOnlyList<string> Tables { get; } =
-    [variant.Table, variant.Status, variant.Archive, variant.Ledger];
+    [variant.Table, variant.StatusTable, variant.ArchiveTable, variant.LedgerTable];
 
     protected override string MainTable => _variant.Table;
 
@@ -51,7 +51,8 @@ internal sealed class TrainInitializer(
         }
     }
 
-    protected override IEnumerable<(string Step, string Sql)> Finish() => TrainSchema.Finish(_variant, Dialect);
+    protected override IEnumerable<(string Step, string Sql)> GetPostLoadSteps() =>
+        TrainSchema.GetPostLoadSteps(_variant, Dialect);
 
     private async Task CreateTypeAsync(CancellationToken cancellation)
     {

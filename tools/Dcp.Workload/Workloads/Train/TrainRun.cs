@@ -9,15 +9,15 @@ internal sealed class TrainRun(WorkloadArguments arguments, TrainStatements stat
     : IWorkloadRun
 {
     /// <summary>If true, clients skip locked rows; otherwise they contend for them.</summary>
-    public bool SkipsLocked { get; } = arguments.Has(TrainArguments.SkipLocked);
+    public bool SkipsLocked { get; } = arguments.IsSet(TrainArguments.SkipLocked);
 
     public long Events => events;
 
-    public int MinBatchSize { get; } = arguments.Int(TrainArguments.MinBatchSize);
+    public int MinBatchSize { get; } = arguments.GetInt(TrainArguments.MinBatchSize);
 
-    public int MaxBatchSize { get; } = arguments.Int(TrainArguments.MaxBatchSize);
+    public int MaxBatchSize { get; } = arguments.GetInt(TrainArguments.MaxBatchSize);
 
-    public int DelayMs { get; } = arguments.Int(TrainArguments.Delay);
+    public int DelayMs { get; } = arguments.GetInt(TrainArguments.Delay);
 
     /// <summary>
     /// When clients contend for rows, a transaction must fail and retry if another one changed its rows. CockroachDB

@@ -23,7 +23,7 @@ internal static class TrainSchema
         var isCockroach = dialect == Dialect.CockroachDb;
         var text = isCockroach ? "STRING" : "TEXT";
         var payload = variant.IsJson ? "JSONB" : text;
-        var type = TypeOfEventType(variant, dialect);
+        var type = GetEventTypeColumnType(variant, dialect);
         var statuses = string.Join(", ", TrainEvent.Statuses.Select(s => $"'{s}'"));
 
         yield return $"""
@@ -34,13 +34,13 @@ internal static class TrainSchema
                 created_at TIMESTAMPTZ NOT NULL DEFAULT now())
             """;
         yield return $"""
-            CREATE TABLE {variant.Status} (
+            CREATE TABLE {variant.StatusTable} (
                 event_id UUID PRIMARY KEY REFERENCES {variant.Table} (id) ON DELETE CASCADE,
                 status {text} NOT NULL CHECK (status IN ({statuses})),
                 updated_at TIMESTAMPTZ NOT NULL DEFAULT now())
             """;
         yield return $"""
-            CREATE TABLE {variant.Archive} (
+            CREATE TABLE {variant.ArchiveTable} (
                 id UUID PRIMARY KEY,
                 archived_at TIMESTAMPTZ NOT NULL DEFAULT now(),
                 payload {payload} NOT NULL,
@@ -50,7 +50,7 @@ internal static class TrainSchema
                 train_id {text})
             """;
         yield return $"""
-            CREATE TABLE {variant.Ledger} (
+            CREATE TABLE {variant.LedgerTable} (
                 batch_id UUID PRIMARY KEY DEFAULT gen_random_uuid(),
                 added_at TIMESTAMPTZ NOT NULL DEFAULT now(),
                 event_ids UUID[] NOT NULL)
@@ -58,7 +58,7 @@ internal static class TrainSchema
     }
 
     /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
-    public static IEnumerable<(string Step, string Sql)> Finish(TrainVariant variant, Dialect dialect)
+    public static IEnumerable<(string Step, string Sql)> GetPostLoadSteps(TrainVariant variant, Dialect dialect)
     {
         var table = variant.Table;
         yield return (
@@ -68,7 +68,7 @@ internal static class TrainSchema
         yield return ("index on events by authority", $"CREATE INDEX {table}_authority ON {table} (authority_id)");
         yield return (
             "index on statuses",
-            $"CREATE INDEX {variant.Status}_updated ON {variant.Status} (status, updated_at)"
+            $"CREATE INDEX {variant.StatusTable}_updated ON {variant.StatusTable} (status, updated_at)"
         );
         if (variant.IsGenerated)
         {
@@ -84,7 +84,7 @@ internal static class TrainSchema
     /// PostgreSQL requires an immutable expression for a generated column, and a cast from text to an enum is not
     /// immutable.
     /// </summary>
-    private static string TypeOfEventType(TrainVariant variant, Dialect dialect) =>
+    private static string GetEventTypeColumnType(TrainVariant variant, Dialect dialect) =>
         variant.IsGenerated && dialect == Dialect.PostgreSql ? "TEXT" : "event_type";
 
     private static string Columns(TrainVariant variant, Dialect dialect, string text)

@@ -7,7 +7,7 @@ internal sealed class TrainStatements
 {
     public TrainStatements(TrainVariant variant, bool skipsLocked = true)
     {
-        var (events, status) = (variant.Table, variant.Status);
+        var (events, status) = (variant.Table, variant.StatusTable);
         var payload = variant.IsJson ? "u.payload::JSONB" : "u.payload";
 
         // Payloads are sent as text and cast, because CockroachDB has no JSONB arrays.
@@ -39,13 +39,13 @@ internal sealed class TrainStatements
         // The ledger row is part of this statement, so it needs no extra round trip and commits with the events.
         InsertStatuses = new Statement(
             $"""
-            WITH ledger AS (INSERT INTO {variant.Ledger} (event_ids) VALUES ($1::UUID[]) RETURNING batch_id)
+            WITH ledger AS (INSERT INTO {variant.LedgerTable} (event_ids) VALUES ($1::UUID[]) RETURNING batch_id)
             INSERT INTO {status} (event_id, status) SELECT u.id, 'PENDING' FROM unnest($1::UUID[]) AS u (id)
             """,
             Statement.Guids
         );
 
-        SelectOpen = OpenOf(status, skipsLocked);
+        SelectOpen = CreateSelectOpen(status, skipsLocked);
         BeginProcessing = new Statement(
             $"UPDATE {status} SET status = 'PROCESSING', updated_at = now() WHERE event_id = ANY($1)",
             Statement.Guids
@@ -77,7 +77,7 @@ internal sealed class TrainStatements
         );
         CopyToArchive = new Statement(
             $"""
-            INSERT INTO {variant.Archive} (id, payload, event_type, authority_id, created_at, train_id)
+            INSERT INTO {variant.ArchiveTable} (id, payload, event_type, authority_id, created_at, train_id)
             SELECT id, payload, event_type, authority_id, created_at, train_id FROM {events} WHERE id = ANY($1)
             """,
             Statement.Guids
@@ -114,7 +114,7 @@ internal sealed class TrainStatements
     /// Selects open events. With SKIP LOCKED, it takes the oldest unlocked ones. Otherwise it takes arbitrary ones, so
     /// that clients sometimes contend for rows but do not all queue behind the same lock.
     /// </summary>
-    private static Statement OpenOf(string status, bool skipsLocked) =>
+    private static Statement CreateSelectOpen(string status, bool skipsLocked) =>
         skipsLocked
             ? new Statement(
                 $"""

@@ -40,10 +40,10 @@ internal sealed record TrainVariant(string Name, string Table, string Descriptio
 
     public static IReadOnlyList<TrainVariant> All { get; } = [Jsonb, JsonbManual, Text];
 
-    public string Status => Table + "_status";
+    public string StatusTable => Table + "_status";
 
-    public string Archive => Table + "_archive";
+    public string ArchiveTable => Table + "_archive";
 
     /// <summary>Records every event ever added. Each inserting transaction writes one row.</summary>
-    public string Ledger => Table + "_ledger";
+    public string LedgerTable => Table + "_ledger";
 }

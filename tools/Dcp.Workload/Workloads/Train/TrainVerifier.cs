@@ -13,11 +13,11 @@ internal sealed class TrainVerifier(TrainVariant variant, NpgsqlConnection conne
 
     private async Task CheckAsync(VerificationQueries queries, CancellationToken cancellation)
     {
-        var (events, status, archive) = (variant.Table, variant.Status, variant.Archive);
-        var ledger = $"(SELECT unnest(event_ids) AS id FROM {variant.Ledger})";
-        var everywhere = $"(SELECT id FROM {events} UNION ALL SELECT id FROM {archive})";
+        var (events, status, archive) = (variant.Table, variant.StatusTable, variant.ArchiveTable);
+        var ledger = $"(SELECT unnest(event_ids) AS id FROM {variant.LedgerTable})";
+        var allIds = $"(SELECT id FROM {events} UNION ALL SELECT id FROM {archive})";
         var added = await queries.CountAsync(
-            $"SELECT coalesce(sum(cardinality(event_ids)), 0) FROM {variant.Ledger}",
+            $"SELECT coalesce(sum(cardinality(event_ids)), 0) FROM {variant.LedgerTable}",
             cancellation
         );
         var open = await queries.CountAsync($"SELECT count(*) FROM {events}", cancellation);
@@ -27,19 +27,19 @@ internal sealed class TrainVerifier(TrainVariant variant, NpgsqlConnection conne
         await queries.CheckAsync(
             $"every event that was added is in {events} or in {archive}",
             added,
-            $"SELECT l.id::TEXT FROM {ledger} AS l LEFT JOIN {everywhere} AS e ON e.id = l.id WHERE e.id IS NULL",
+            $"SELECT l.id::TEXT FROM {ledger} AS l LEFT JOIN {allIds} AS e ON e.id = l.id WHERE e.id IS NULL",
             cancellation
         );
         await queries.CheckAsync(
             $"no event appears more than once in {events} and {archive}",
             open + archived,
-            $"SELECT id::TEXT || ', ' || count(*)::TEXT || ' times' FROM {everywhere} AS e GROUP BY id HAVING count(*) > 1",
+            $"SELECT id::TEXT || ', ' || count(*)::TEXT || ' times' FROM {allIds} AS e GROUP BY id HAVING count(*) > 1",
             cancellation
         );
         await queries.CheckAsync(
             "every event is recorded in the ledger",
             open + archived,
-            $"SELECT e.id::TEXT FROM {everywhere} AS e LEFT JOIN {ledger} AS l ON l.id = e.id WHERE l.id IS NULL",
+            $"SELECT e.id::TEXT FROM {allIds} AS e LEFT JOIN {ledger} AS l ON l.id = e.id WHERE l.id IS NULL",
             cancellation
         );
         await queries.CheckAsync(

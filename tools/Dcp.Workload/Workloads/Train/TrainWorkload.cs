@@ -30,7 +30,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         WorkloadArgument.Flag(
             TrainArguments.SkipLocked,
             "skip events that another client has locked; if false, clients wait for the locks",
-            whenMissing: true
+            defaultValue: true
         ),
         WorkloadArgument.Flag(
             WorkloadArgument.TransactionPooling,
@@ -61,8 +61,8 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         IProgress<string> progress,
         CancellationToken cancellation
     ) =>
-        new TrainInitializer(connection, dialect, variant, arguments.Long(TrainArguments.Events), progress).RunAsync(
-            arguments.Has(TableInitializer.FreshName),
+        new TrainInitializer(connection, dialect, variant, arguments.GetLong(TrainArguments.Events), progress).RunAsync(
+            arguments.IsSet(TableInitializer.FreshName),
             cancellation
         );
 
@@ -74,22 +74,25 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         CancellationToken cancellation
     )
     {
-        var least = arguments.Int(TrainArguments.MinBatchSize);
-        var most = arguments.Int(TrainArguments.MaxBatchSize);
-        if (least > most)
+        var min = arguments.GetInt(TrainArguments.MinBatchSize);
+        var max = arguments.GetInt(TrainArguments.MaxBatchSize);
+        if (min > max)
             throw new BadInputException(
-                $"argument {TrainArguments.MinBatchSize}: {least} exceeds {TrainArguments.MaxBatchSize} ({most})"
+                $"argument {TrainArguments.MinBatchSize}: {min} exceeds {TrainArguments.MaxBatchSize} ({max})"
             );
 
         // Report a missing table once here, instead of from a thousand clients.
         await connection.RunAsync(
-            $"SELECT count(*) FROM (SELECT 1 FROM {variant.Table}, {variant.Archive}, {variant.Ledger} LIMIT 0) AS found",
+            $"SELECT count(*) FROM (SELECT 1 FROM {variant.Table}, {variant.ArchiveTable}, {variant.LedgerTable} LIMIT 0) AS found",
             cancellation
         );
-        var events = await connection.AskAsync<long>($"SELECT count(*) FROM {variant.Status}", cancellation);
+        var events = await connection.QueryScalarAsync<long>(
+            $"SELECT count(*) FROM {variant.StatusTable}",
+            cancellation
+        );
         return new TrainRun(
             arguments,
-            new TrainStatements(variant, arguments.Has(TrainArguments.SkipLocked)),
+            new TrainStatements(variant, arguments.IsSet(TrainArguments.SkipLocked)),
             dialect,
             events
         );

@@ -17,7 +17,7 @@ public sealed record MetricsConfig
     /// <summary>
     /// The share of statements that are sent although no application records their trace, from 0 to 1.
     /// </summary>
-    public double TracesShare { get; init; }
+    public double TraceSampleRate { get; init; }
 
     public TimeSpan OtlpInterval { get; init; } = TimeSpan.FromSeconds(60);
 
@@ -35,7 +35,7 @@ public sealed record MetricsConfig
         other is not null
         && other.OtlpEndpoint == OtlpEndpoint
         && other.TracesEndpoint == TracesEndpoint
-        && other.TracesShare.Equals(TracesShare)
+        && other.TraceSampleRate.Equals(TraceSampleRate)
         && other.OtlpInterval == OtlpInterval
         && other.OtlpTimeout == OtlpTimeout
         && other.Headers.SequenceEqual(Headers)

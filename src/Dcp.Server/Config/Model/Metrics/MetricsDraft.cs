@@ -1,5 +1,5 @@
 using Dcp.Server.Config.Ini;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -10,7 +10,7 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
     private const string Attribute = "attribute";
 
     // The special characters that are allowed in a header's name (RFC 9110, 5.6.2).
-    private const string HeaderMarks = "!#$%&'*+-.^_`|~";
+    private const string HeaderPunctuation = "!#$%&'*+-.^_`|~";
 
     private readonly SectionDraft<MetricsConfig> _settings = new(
         "[metrics]",
@@ -29,13 +29,13 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
             case [Header, var name]:
                 // The value is secret, so it is not shown.
                 if (
-                    !name.All(c => char.IsAsciiLetterOrDigit(c) || HeaderMarks.Contains(c))
+                    !name.All(c => char.IsAsciiLetterOrDigit(c) || HeaderPunctuation.Contains(c))
                     || entry.Value.Any(c => c is < ' ' or > '~')
-                    || IsFixed(name)
+                    || IsReservedHeader(name)
                 )
                     problems.Error(
                         entry.At,
-                        $"[metrics]: header {SettingsTable.Shorten(name)} cannot be sent: it is reserved, or its name "
+                        $"[metrics]: header {SettingsTable.Truncate(name)} cannot be sent: it is reserved, or its name "
                             + "or value is not valid in HTTP"
                     );
                 else
@@ -56,8 +56,8 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
             problems.Error(at, "[metrics] requires otlp_endpoint, such as otlp_endpoint = http://127.0.0.1:4318");
         if (_headers.Count > 0)
         {
-            foreach (var open in Unencrypted().Distinct())
-                problems.Warning(at, $"[metrics]: headers are sent to {open} unencrypted; use https");
+            foreach (var authority in FindUnencryptedEndpoints().Distinct())
+                problems.Warning(at, $"[metrics]: headers are sent to {authority} unencrypted; use https");
         }
 
         return _settings.Model with
@@ -67,12 +67,12 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
         };
     }
 
-    private IEnumerable<string> Unencrypted() =>
+    private IEnumerable<string> FindUnencryptedEndpoints() =>
         from endpoint in new[] { _settings.Model.OtlpEndpoint, _settings.Model.TracesEndpoint }
         where endpoint is { Scheme: "http", IsLoopback: false }
         select endpoint.Authority;
 
-    private static bool IsFixed(string name) =>
+    private static bool IsReservedHeader(string name) =>
         name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)
         || name.Equals("Content-Length", StringComparison.OrdinalIgnoreCase)
         || name.Equals("Host", StringComparison.OrdinalIgnoreCase)

@@ -2,9 +2,9 @@ namespace Dcp.Server.Config;
 
 /// <summary>A policy with its parameter.</summary>
 /// <param name="Draws">The number of targets that <see cref="BalanceKind.Random"/> draws.</param>
-public readonly record struct BalanceChoice(BalanceKind Kind, int Draws = BalanceChoice.UsualDraws)
+public readonly record struct BalanceChoice(BalanceKind Kind, int Draws = BalanceChoice.DefaultDraws)
 {
-    public const int UsualDraws = 2;
+    public const int DefaultDraws = 2;
 
     public static readonly BalanceChoice RoundRobin = new(BalanceKind.RoundRobin);
 

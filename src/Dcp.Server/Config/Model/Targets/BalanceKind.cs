@@ -9,7 +9,7 @@ public enum BalanceKind
     /// <summary>The target with the fewest connections relative to its weight.</summary>
     LeastConn,
 
-    /// <summary>The first target that has room.</summary>
+    /// <summary>The first target that has a free slot.</summary>
     First,
 
     /// <summary>A client always gets the same target, chosen by its address, as long as that is up.</summary>

@@ -14,14 +14,14 @@ public sealed record BindAddress(string Host, int Port)
     public bool IsUnix => Host.StartsWith('/') || Host.StartsWith('@');
 
     /// <summary>The same address as one to connect to.</summary>
-    public Target Target => IsUnix ? Target.AtPath(Host) : new Target(Host, Port);
+    public Target Target => IsUnix ? Target.FromSocketPath(Host) : new Target(Host, Port);
 
     public override string ToString() => IsUnix ? Host : $"{(Host.Contains(':') ? $"[{Host}]" : Host)}:{Port}";
 
     public static BindAddress? Parse(string text)
     {
         if (text.StartsWith('/') || text.StartsWith('@'))
-            return text.Length > 1 && Encoding.UTF8.GetByteCount(text) <= Target.LongestSocketPath
+            return text.Length > 1 && Encoding.UTF8.GetByteCount(text) <= Target.MaxSocketPathLength
                 ? new BindAddress(text, 0)
                 : null;
         return Split(text) is var (host, port) ? new BindAddress(host.Length == 0 ? "*" : host, port) : null;

@@ -10,13 +10,13 @@ public sealed record CheckConfig
     public CheckMethod Method { get; init; } = CheckMethod.None;
 
     /// <summary>Interval between checks of a target that is up.</summary>
-    public TimeSpan Inter { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Interval while the target is going up or down; null for <see cref="Inter"/>.</summary>
-    public TimeSpan? FastInter { get; init; }
+    /// <summary>Interval while the target is going up or down; null for <see cref="Interval"/>.</summary>
+    public TimeSpan? FastInterval { get; init; }
 
-    /// <summary>Interval while the target is down; null for <see cref="Inter"/>.</summary>
-    public TimeSpan? DownInter { get; init; }
+    /// <summary>Interval while the target is down; null for <see cref="Interval"/>.</summary>
+    public TimeSpan? DownInterval { get; init; }
 
     /// <summary>Number of successful checks in a row until the target is up again.</summary>
     public int Rise { get; init; } = 2;
@@ -24,7 +24,7 @@ public sealed record CheckConfig
     /// <summary>Number of failed checks in a row until the target is down.</summary>
     public int Fall { get; init; } = 3;
 
-    /// <summary>Time limit for one check, including the connection; null for <see cref="Inter"/>.</summary>
+    /// <summary>Time limit for one check, including the connection; null for <see cref="Interval"/>.</summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>The user for pgsql and query checks; null for the pool's user, or <c>dcp</c> in a frontend.</summary>
@@ -48,10 +48,10 @@ public sealed record CheckConfig
     /// <summary>The port of an agent that reports the target's state; null for none.</summary>
     public int? AgentPort { get; init; }
 
-    public TimeSpan AgentInter { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan AgentInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    public bool IsOn => Method.Kind != CheckKind.None;
+    public bool IsEnabled => Method.Kind != CheckKind.None;
 
     /// <summary>Time limit for one check.</summary>
-    public TimeSpan Limit => Timeout ?? Inter;
+    public TimeSpan EffectiveTimeout => Timeout ?? Interval;
 }

@@ -10,30 +10,30 @@ internal static class CockroachDefaults
     internal const string Key = "flavor";
 
     private const int HttpPort = 8080;
-    private const string Ready = "/health?ready=1";
+    private const string ReadinessPath = "/health?ready=1";
 
-    private static readonly CheckMethod s_plain = new(CheckKind.Http, HttpPort, Ready);
+    private static readonly CheckMethod s_httpCheck = new(CheckKind.Http, HttpPort, ReadinessPath);
 
-    public static DatabaseConfig Of(DatabaseConfig entry) =>
+    public static DatabaseConfig Apply(DatabaseConfig entry) =>
         entry with
         {
             Flavor = Flavor.CockroachDb,
             LoadBalanceHosts = new BalanceChoice(BalanceKind.LeastConn),
-            Own = entry
-                .Own.With(Key, s => s with { RunsDrained = true, MovesSessions = true })
+            Overrides = entry
+                .Overrides.With(Key, s => s with { RetriesDrained = true, MigratesSessions = true })
                 .With("server_lifetime", s => s with { ServerLifetime = TimeSpan.FromMinutes(5) })
                 .With("server_lifetime_jitter", s => s with { ServerLifetimeJitter = 10 }),
-            Check = entry.Check with { Method = s_plain, Inter = TimeSpan.FromSeconds(1) },
+            Check = entry.Check with { Method = s_httpCheck, Interval = TimeSpan.FromSeconds(1) },
         };
 
     /// <summary>Changes the check to TLS, because a secure cluster also encrypts its HTTP port.</summary>
-    public static DatabaseConfig Secured(DatabaseConfig entry, SslMode mode) =>
+    public static DatabaseConfig WithTlsCheck(DatabaseConfig entry, SslMode mode) =>
         entry.Flavor == Flavor.CockroachDb
-        && entry.Check.Method == s_plain
+        && entry.Check.Method == s_httpCheck
         && mode is SslMode.Require or SslMode.VerifyCa or SslMode.VerifyFull
             ? entry with
             {
-                Check = entry.Check with { Method = s_plain with { IsTls = true } },
+                Check = entry.Check with { Method = s_httpCheck with { IsTls = true } },
             }
             : entry;
 }

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config;
 /// </summary>
 public sealed record FrontendConfig
 {
-    public const string SectionWord = "frontend";
+    public const string SectionKeyword = "frontend";
 
     public required string Name { get; init; }
 
@@ -55,10 +55,10 @@ public sealed record FrontendConfig
     public bool AllBackups { get; init; }
 
     /// <summary>Time without any data once both sides are connected; zero for no limit.</summary>
-    public TimeSpan IdleLimit => TunnelTimeout ?? Shorter(ClientTimeout, ServerTimeout);
+    public TimeSpan IdleTimeout => TunnelTimeout ?? MinNonZero(ClientTimeout, ServerTimeout);
 
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) =>
-        one == TimeSpan.Zero ? other
-        : other == TimeSpan.Zero || one < other ? one
-        : other;
+    private static TimeSpan MinNonZero(TimeSpan first, TimeSpan second) =>
+        first == TimeSpan.Zero ? second
+        : second == TimeSpan.Zero || first < second ? first
+        : second;
 }

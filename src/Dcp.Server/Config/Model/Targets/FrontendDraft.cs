@@ -1,5 +1,5 @@
 using Dcp.Server.Config.Ini;
-using Dcp.Server.Config.Table;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
 
@@ -19,10 +19,10 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
         FrontendKeys.All,
         ["server NAME", .. FrontendKeys.All.Select(known => known.Name), DefaultServer],
         problems,
-        repeated: FrontendKeys.Bind
+        repeatableKey: FrontendKeys.Bind
     );
 
-    private string What => $"frontend \"{name}\"";
+    private string Title => $"frontend \"{name}\"";
 
     public void Add(IniEntry entry)
     {
@@ -36,7 +36,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
             return;
         }
 
-        var key = Plain(entry.Name);
+        var key = NormalizeKey(entry.Name);
         if (key == DefaultServer)
             _defaults.Add(entry);
         else
@@ -46,30 +46,30 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
     /// <summary>The frontend with its servers. Mistakes are reported as problems.</summary>
     public FrontendConfig Build()
     {
-        TargetEntry usual = new() { Name = "", Target = new Target("", 0) };
+        TargetEntry defaults = new() { Name = "", Target = new Target("", 0) };
         foreach (var entry in _defaults)
-            usual = Apply(usual, entry, WordReader.Read(entry.Value, out var wrong), wrong) ?? usual;
+            defaults = Apply(defaults, entry, WordReader.Read(entry.Value, out var error), error) ?? defaults;
         OrderedDictionary<string, TargetEntry> servers = new(StringComparer.Ordinal);
         foreach (var entry in _servers)
         {
-            if (BuildServer(entry, usual) is not { } server)
+            if (BuildServer(entry, defaults) is not { } server)
                 continue;
             if (!servers.TryAdd(server.Name, server))
                 problems.Error(
                     entry.At,
-                    $"{What}: server \"{server.Name}\" is already defined at {servers[server.Name].At}"
+                    $"{Title}: server \"{server.Name}\" is already defined at {servers[server.Name].At}"
                 );
         }
 
         // An invalid one has already been reported.
         if (!_settings.Has(FrontendKeys.Bind))
-            problems.Error(at, $"{What} has no bind address; add one, such as bind = *:5433");
+            problems.Error(at, $"{Title} has no bind address; add one, such as bind = *:5433");
         if (_servers.Count == 0)
-            problems.Error(at, $"{What} has no server; add one with server NAME = host:port");
+            problems.Error(at, $"{Title} has no server; add one with server NAME = host:port");
         return _settings.Model with { Servers = [.. servers.Values] };
     }
 
-    private TargetEntry? BuildServer(IniEntry entry, TargetEntry usual)
+    private TargetEntry? BuildServer(IniEntry entry, TargetEntry defaults)
     {
         var words = entry.Value.Split((char[]?)[' ', '\t'], 2, StringSplitOptions.RemoveEmptyEntries);
         var name = entry.Name[(Server.Length + 1)..];
@@ -77,31 +77,31 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
         {
             problems.Error(
                 entry.At,
-                $"{What}: server \"{name}\" must start with an address: host:port, [IPv6]:port or a Unix socket path"
+                $"{Title}: server \"{name}\" must start with an address: host:port, [IPv6]:port or a Unix socket path"
             );
             return null;
         }
 
-        var server = usual with { Name = name, At = entry.At, Target = address.Target };
-        return words.Length < 2 ? server : Apply(server, entry, WordReader.Read(words[1], out var wrong), wrong);
+        var server = defaults with { Name = name, At = entry.At, Target = address.Target };
+        return words.Length < 2 ? server : Apply(server, entry, WordReader.Read(words[1], out var error), error);
     }
 
     private TargetEntry? Apply(
         TargetEntry server,
         IniEntry entry,
         List<KeyValuePair<string, string>>? pairs,
-        string wrong
+        string error
     )
     {
         var failed = pairs is null;
         if (pairs is null)
-            problems.Error(entry.At, $"{What}: {wrong}");
-        foreach (var (written, value) in pairs ?? [])
+            problems.Error(entry.At, $"{Title}: {error}");
+        foreach (var (keyName, value) in pairs ?? [])
         {
-            var key = TargetKeys.All.FirstOrDefault(known => known.Name == Plain(written));
+            var key = TargetKeys.All.FirstOrDefault(known => known.Name == NormalizeKey(keyName));
 
             // 'check' alone uses the check of default_server, if there is one.
-            if (key?.Name == "check" && value.Length == 0 && server.Check.IsOn)
+            if (key?.Name == "check" && value.Length == 0 && server.Check.IsEnabled)
                 continue;
             if (key?.Apply(server, value) is { } changed)
             {
@@ -111,11 +111,14 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
 
             failed = true;
             var names = TargetKeys.All.Select(known => known.Name);
-            var hasSecret = pairs!.Exists(pair => Closest.IsOfSecret(pair.Key));
+            var containsSecret = pairs!.Exists(pair => NameSuggester.IsSecretKey(pair.Key));
             problems.Error(
                 entry.At,
-                $"{What}: "
-                    + (key?.BadValueText(value) ?? Closest.UnknownWithList("key", Plain(written), names, hasSecret))
+                $"{Title}: "
+                    + (
+                        key?.DescribeInvalidValue(value)
+                        ?? NameSuggester.DescribeUnknownWithList("key", NormalizeKey(keyName), names, containsSecret)
+                    )
             );
         }
 
@@ -123,5 +126,5 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
     }
 
     /// <summary>Also accepts HAProxy's spelling: <c>timeout connect</c>, <c>on-marked-down</c>.</summary>
-    private static string Plain(string name) => name.Replace(' ', '_').Replace('-', '_');
+    private static string NormalizeKey(string name) => name.Replace(' ', '_').Replace('-', '_');
 }

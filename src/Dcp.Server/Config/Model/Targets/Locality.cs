@@ -7,7 +7,7 @@ public sealed record Locality(string Text)
 {
     public const string Allowed = "locality tiers, such as region=NAME,zone=NAME";
 
-    private const int MostTiers = 15;
+    private const int MaxTiers = 15;
 
     /// <summary>The locality of a host that has not reported one. It is farther away than any other.</summary>
     public static readonly Locality Unknown = new("");
@@ -25,12 +25,12 @@ public sealed record Locality(string Text)
     public static Locality? Parse(string text)
     {
         Locality locality = new(text);
-        var isRight =
-            locality._tiers.Length is > 0 and <= MostTiers
+        var isValid =
+            locality._tiers.Length is > 0 and <= MaxTiers
             && Array.TrueForAll(locality._tiers, tier =>
                 tier.IndexOf('=', StringComparison.Ordinal) is > 0 and var at && at < tier.Length - 1
             );
-        return isRight ? locality : null;
+        return isValid ? locality : null;
     }
 
     /// <summary>The number of tiers from the first different one on; 0 for the same place.</summary>

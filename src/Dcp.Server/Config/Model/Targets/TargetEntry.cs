@@ -3,7 +3,7 @@ namespace Dcp.Server.Config;
 /// <summary>A target as written: a <c>server</c> of a frontend, or a host of a database.</summary>
 public sealed record TargetEntry
 {
-    public const int MostWeight = 256;
+    public const int MaxWeight = 256;
 
     public required string Name { get; init; }
 
@@ -24,7 +24,7 @@ public sealed record TargetEntry
     public TimeSpan SlowStart { get; init; }
 
     /// <summary>The target's connections are closed when it goes down.</summary>
-    public bool CutsWhenDown { get; init; }
+    public bool ClosesConnectionsWhenDown { get; init; }
 
     /// <summary>The PROXY header for the target.</summary>
     public ProxyProtocol SendProxy { get; init; }

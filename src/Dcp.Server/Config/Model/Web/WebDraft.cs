@@ -1,6 +1,6 @@
 using Dcp.Server.Config.Ini;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Config.Secrets;
-using Dcp.Server.Config.Table;
 
 namespace Dcp.Server.Config;
 
@@ -11,7 +11,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
     private const string Token = "token";
 
     /// <summary>Tokens are generated, so a short one is a password, and a bad one.</summary>
-    private const int ShortestToken = 16;
+    private const int MinTokenLength = 16;
 
     private readonly SectionDraft<WebConfig> _settings = new(
         "[web]",
@@ -41,7 +41,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
 
     private void AddUser(IniEntry entry, string name, bool isToken)
     {
-        var what = isToken ? Token : User;
+        var entryKind = isToken ? Token : User;
         var words = entry.Value.Split((char[]?)null, 2, StringSplitOptions.RemoveEmptyEntries);
         WebRole? role = words.FirstOrDefault() switch
         {
@@ -49,21 +49,21 @@ internal sealed class WebDraft(Position at, ProblemList problems)
             "operator" => WebRole.Operator,
             _ => null,
         };
-        if (role is not { } given)
+        if (role is not { } secretText)
         {
             problems.Error(
                 entry.At,
-                $"[web]: {what} {name} must start with a role (viewer or operator), as in {what} {name} = viewer ..."
+                $"[web]: {entryKind} {name} must start with a role (viewer or operator), as in {entryKind} {name} = viewer ..."
             );
             return;
         }
 
         // The value is secret, so no part of it is shown.
-        if (words.Length > 1 && PlainValue.CommentAt(words[1]) is not null)
+        if (words.Length > 1 && ValueSanitizer.FindComment(words[1]) is not null)
         {
             problems.Fault(
                 entry.At,
-                $"[web]: {what} {name} is ignored: {PlainValue.CommentText}. If the text is part of the password, hash "
+                $"[web]: {entryKind} {name} is ignored: {ValueSanitizer.CommentError}. If the text is part of the password, hash "
                     + "it with 'dcp secret'"
             );
             return;
@@ -71,11 +71,11 @@ internal sealed class WebDraft(Position at, ProblemList problems)
 
         var secret = words.Length > 1 ? new Secret(words[1]) : null;
         if (secret?.Text is ['"', _, .., '"'] or ['\'', _, .., '\''])
-            problems.Warning(entry.At, $"[web]: {what} {name}: the quotes become part of the value");
-        if (isToken && (secret is null || secret.Text.Length < ShortestToken))
+            problems.Warning(entry.At, $"[web]: {entryKind} {name}: the quotes become part of the value");
+        if (isToken && (secret is null || secret.Text.Length < MinTokenLength))
             problems.Error(
                 entry.At,
-                $"[web]: token {name} requires a token of at least {ShortestToken} characters, or "
+                $"[web]: token {name} requires a token of at least {MinTokenLength} characters, or "
                     + $"{WebToken.HashPrefix} followed by its SHA-256 hash in hexadecimal"
             );
         else if (isToken && !WebToken.IsWellFormed(secret!.Text))
@@ -83,11 +83,11 @@ internal sealed class WebDraft(Position at, ProblemList problems)
                 entry.At,
                 $"[web]: token {name}: {WebToken.HashPrefix} must be followed by 64 hexadecimal digits"
             );
-        else if (secret?.LooksBroken == true)
-            problems.Error(entry.At, $"[web]: {what} {name}: malformed SCRAM-SHA-256 secret");
+        else if (secret?.IsMalformedScram == true)
+            problems.Error(entry.At, $"[web]: {entryKind} {name}: malformed SCRAM-SHA-256 secret");
         else if (_users.Find(user => user.Name == name && user.IsToken == isToken) is { } before)
-            problems.Error(entry.At, $"[web]: {what} {name} is already defined at {before.At}");
+            problems.Error(entry.At, $"[web]: {entryKind} {name} is already defined at {before.At}");
         else
-            _users.Add(new WebUser(name, given, secret, isToken, entry.At));
+            _users.Add(new WebUser(name, secretText, secret, isToken, entry.At));
     }
 }

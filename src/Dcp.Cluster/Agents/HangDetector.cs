@@ -1,0 +1,29 @@
+namespace Dcp.Cluster.Agents;
+
+/// <summary>
+/// Distinguishes a frozen dcp from a busy one, while its answer is missing. On a busy host its threads wait for a
+/// processor or a disk, and it will answer. If all its threads sleep at every check, it never will.
+/// </summary>
+internal sealed class HangDetector
+{
+    internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    // A single check may happen between two steps of a working dcp.
+    private const int MaxAsleepSamples = 10;
+    private const int MaxStoppedSamples = 3;
+
+    private int _asleepSamples;
+    private int _stoppedSamples;
+
+    /// <summary>
+    /// Adds the states of all its threads, one letter each (proc_pid_stat(5)). True if dcp is frozen.
+    /// </summary>
+    internal bool AddSample(string states)
+    {
+        _stoppedSamples = states.Length > 0 && states.All(state => state == 'T') ? _stoppedSamples + 1 : 0;
+
+        // A process stopped by a debugger (t) is different, because it will continue.
+        _asleepSamples = states.All(state => state is 'S' or 'T' or 'Z') ? _asleepSamples + 1 : 0;
+        return _stoppedSamples >= MaxStoppedSamples || _asleepSamples >= MaxAsleepSamples;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Globalization;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Agents;
+
+/// <summary>
+/// Reports the state of a host to the cluster with node attributes. Pacemaker prefers healthy hosts for addresses, and
+/// the status command compares them.
+/// </summary>
+internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
+{
+    private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Pacemaker forgets attributes when it restarts, so they are sent again.</summary>
+    private static readonly TimeSpan s_resendInterval = TimeSpan.FromSeconds(10);
+
+    // If a database is down, all hosts lose it, but each notices at a different time. When their reports take effect
+    // together, no address moves. One after the other, they would move every address once for nothing. A file may also
+    // be missing for the moment in which it is replaced.
+    private const string Delay = "2s";
+
+    /// <summary>After this time, all reports have taken effect.</summary>
+    internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>The value for files with which dcp would not start.</summary>
+    internal const string Unusable = "unusable";
+
+    /// <summary>Reports about the dcp that Pacemaker runs here, for other programs than its agent.</summary>
+    internal static HostReporter ForThisHost() =>
+        new(new PoolerRecord(AgentContext.DefaultStateDirectory, ResourceNames.Pooler), TimeProvider.System);
+
+    /// <summary>
+    /// Reports what has changed, and everything from time to time. If that fails, dcp still works: the next call then
+    /// reports everything again.
+    /// </summary>
+    internal async Task ReportAsync(PoolerFile file, bool force)
+    {
+        force |= record.LastReport is null || record.ReportAge(clock) >= s_resendInterval;
+        try
+        {
+            await ReportChangesAsync(file, force).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
+        {
+            record.LastReport = "";
+        }
+    }
+
+    private async Task ReportChangesAsync(PoolerFile file, bool force)
+    {
+        if (file.Config is { } config)
+        {
+            var value = await PoolerEndPoint.ReachesDatabaseAsync(config, clock).ConfigureAwait(false) ? "1" : "0";
+            if (record.DatabaseState != value)
+            {
+                force = true;
+                record.DatabaseState = value;
+            }
+            if (force)
+                await SetAsync(ResourceNames.DatabaseAttribute, value, Delay).ConfigureAwait(false);
+        }
+        var port = (record.IsIncomplete ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
+        var files = file.ComputeDigest() ?? Unusable;
+        if (!force && record.LastReport == $"{port} {files}")
+            return;
+        await SetAsync(ResourceNames.PortAttribute, port, Delay).ConfigureAwait(false);
+        await SetAsync(ResourceNames.FilesAttribute, files, "0").ConfigureAwait(false);
+        record.LastReport = $"{port} {files}";
+    }
+
+    /// <exception cref="ClusterException">Pacemaker has not accepted the value.</exception>
+    private static async Task SetAsync(string name, string value, string delay)
+    {
+        if (
+            !await ExternalTool
+                .SucceedsAsync(["attrd_updater", "-n", name, "-B", value, "-d", delay], s_responseTimeout)
+                .ConfigureAwait(false)
+        )
+            throw new ClusterException($"cannot set node attribute {name}");
+    }
+}

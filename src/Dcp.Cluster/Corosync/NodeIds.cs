@@ -1,0 +1,45 @@
+using System.Globalization;
+
+namespace Dcp.Cluster.Corosync;
+
+/// <summary>
+/// The nodes of any corosync.conf. A host keeps its number for the life of the cluster, because with another number it
+/// would be another host for the others.
+/// </summary>
+internal static class NodeIds
+{
+    internal static IReadOnlyDictionary<string, int> Parse(string conf)
+    {
+        Dictionary<string, int> ids = [];
+        Dictionary<string, string> entry = [];
+        foreach (var line in conf.Split('\n', StringSplitOptions.TrimEntries))
+        {
+            if (line.EndsWith('{'))
+                entry.Clear();
+            else if (line.Split(':', 2, StringSplitOptions.TrimEntries) is [var name, var value])
+                entry[name] = value;
+            else if (
+                line == "}"
+                && entry.TryGetValue("name", out var node)
+                && int.TryParse(entry.GetValueOrDefault("nodeid"), CultureInfo.InvariantCulture, out var number)
+            )
+                ids[node] = number;
+        }
+
+        return ids;
+    }
+
+    /// <summary>The reason why hosts cannot change from one file to the other; null if they can.</summary>
+    internal static string? ValidateChange(string before, string after)
+    {
+        var old = Parse(before);
+        foreach (var (name, number) in Parse(after).OrderBy(node => node.Value))
+        {
+            if (old.TryGetValue(name, out var known) && known != number)
+                return $"the node ID of {name} would change from {known} to {number}. Keep the order of the nodes in "
+                    + "[cluster]: add new nodes last, and replace a removed node's line with 'node NAME = none'";
+        }
+
+        return null;
+    }
+}

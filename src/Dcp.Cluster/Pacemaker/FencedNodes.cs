@@ -1,0 +1,20 @@
+namespace Dcp.Cluster.Pacemaker;
+
+/// <summary>
+/// Finds hosts that are certainly powered off, according to Pacemaker, which would itself start their resources
+/// elsewhere.
+/// </summary>
+internal static class FencedNodes
+{
+    /// <summary>Empty if Pacemaker is missing, does not answer, or cannot know.</summary>
+    internal static async Task<IReadOnlyCollection<string>> FindAsync(CancellationToken cancellation) =>
+        await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : [];
+
+    /// <summary>
+    /// A lost host is "unclean" until fencing has succeeded. Without fencing or quorum, none ever counts as off.
+    /// </summary>
+    internal static IReadOnlyCollection<string> From(ClusterView view) =>
+        view is { Fencing: true, Quorum: true }
+            ? [.. view.Nodes.Where(node => node is { Online: false, Unclean: false }).Select(node => node.Name)]
+            : [];
+}

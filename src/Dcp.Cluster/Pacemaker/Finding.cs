@@ -1,4 +1,0 @@
-namespace Dcp.Cluster.Pacemaker;
-
-/// <summary>A problem in one line, and the command that fixes it or shows more.</summary>
-internal sealed record Finding(string Text, string Command);

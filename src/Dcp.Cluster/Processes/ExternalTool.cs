@@ -1,0 +1,97 @@
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace Dcp.Cluster.Processes;
+
+/// <summary>
+/// Runs external programs, each with a time limit, because Pacemaker's tools block without a coordinator.
+/// </summary>
+internal static class ExternalTool
+{
+    /// <summary>ENOENT.</summary>
+    private const int NoSuchFile = 2;
+
+    internal static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
+
+    /// <param name="timeout">Time after which the program and its children are killed.</param>
+    /// <exception cref="ClusterException">The program is not installed.</exception>
+    internal static async Task<ToolResult> RunAsync(
+        IReadOnlyList<string> command,
+        TimeSpan timeout,
+        CancellationToken cancellation = default
+    )
+    {
+        ProcessStartInfo info = new(command[0], command.Skip(1))
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var process = Start(info);
+        using var timer = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timer.CancelAfter(timeout);
+        try
+        {
+            var output = process.StandardOutput.ReadToEndAsync(timer.Token);
+            var error = process.StandardError.ReadToEndAsync(timer.Token);
+            process.StandardInput.Close();
+            await process.WaitForExitAsync(timer.Token).ConfigureAwait(false);
+            return new ToolResult(
+                process.ExitCode,
+                await output.ConfigureAwait(false),
+                await error.ConfigureAwait(false)
+            );
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            cancellation.ThrowIfCancellationRequested();
+            return new ToolResult(ToolResult.TimedOut, "", "");
+        }
+    }
+
+    /// <summary>Runs a program, and returns its output.</summary>
+    /// <exception cref="ClusterException">The program has failed. The message is its own.</exception>
+    internal static async Task<string> GetOutputAsync(
+        IReadOnlyList<string> command,
+        CancellationToken cancellation = default
+    )
+    {
+        var result = await RunAsync(command, DefaultTimeout, cancellation).ConfigureAwait(false);
+        return result.Ok
+            ? result.Output
+            : throw new ClusterException($"{string.Join(' ', command)}: {result.ErrorMessage}");
+    }
+
+    /// <summary>Runs a program whose exit code means yes or no.</summary>
+    /// <exception cref="ClusterException">There is no answer in time, which is not a no.</exception>
+    internal static async Task<bool> SucceedsAsync(IReadOnlyList<string> command, TimeSpan? timeout = null)
+    {
+        var result = await RunAsync(command, timeout ?? DefaultTimeout).ConfigureAwait(false);
+        return result.ExitCode == ToolResult.TimedOut
+            ? throw new ClusterException($"{string.Join(' ', command)}: {result.ErrorMessage}")
+            : result.Ok;
+    }
+
+    /// <summary>There is a program with this name on the PATH.</summary>
+    internal static bool IsInstalled(string program) =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(':', StringSplitOptions.RemoveEmptyEntries)
+            .Any(directory => File.Exists(Path.Combine(directory, program)));
+
+    private static Process Start(ProcessStartInfo info)
+    {
+        try
+        {
+            return Process.Start(info) ?? throw new ClusterException($"could not start '{info.FileName}'");
+        }
+        catch (Win32Exception e) when (e.NativeErrorCode == NoSuchFile)
+        {
+            throw new ClusterException($"'{info.FileName}' is not installed on this host", e);
+        }
+        catch (Win32Exception e)
+        {
+            throw new ClusterException($"could not start '{info.FileName}': {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+namespace Dcp.Cluster.Processes;
+
+/// <summary>Waits for changes that Corosync and Pacemaker do not report.</summary>
+internal static class Polling
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>
+    /// Repeats a step that undoes another one until it succeeds: a cluster must not stay as it is only for a moment.
+    /// </summary>
+    /// <exception cref="ClusterException">It still fails after a minute.</exception>
+    internal static Task RetryAsync(Func<Task> step) =>
+        UntilAsync(
+            async () =>
+            {
+                await step().ConfigureAwait(false);
+                return true;
+            },
+            s_timeout
+        );
+
+    /// <summary>
+    /// Repeats a check until it succeeds; false if it has not when the time is over. A daemon that does not answer yet
+    /// is asked again.
+    /// </summary>
+    /// <exception cref="ClusterException">There is still no answer when the time is over.</exception>
+    internal static async Task<bool> UntilAsync(
+        Func<Task<bool>> check,
+        TimeSpan timeout,
+        CancellationToken cancellation = default
+    )
+    {
+        for (var startedAt = TimeProvider.System.GetTimestamp(); ; )
+        {
+            var isLast = TimeProvider.System.GetElapsedTime(startedAt) > timeout;
+            try
+            {
+                if (await check().ConfigureAwait(false))
+                    return true;
+            }
+            catch (ClusterException) when (!isLast)
+            {
+                // It is starting or busy.
+            }
+            if (isLast)
+                return false;
+            await Task.Delay(s_interval, cancellation).ConfigureAwait(false);
+        }
+    }
+}

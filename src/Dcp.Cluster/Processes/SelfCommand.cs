@@ -1,0 +1,50 @@
+using System.Text;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cluster.Processes;
+
+/// <summary>
+/// The command lines that start this program again, from another of dcp's processes or from a script.
+/// </summary>
+internal static class SelfCommand
+{
+    /// <summary>The program's own file, or <c>dotnet</c> with the assembly.</summary>
+    internal static IReadOnlyList<string> Arguments { get; } = Find();
+
+    /// <summary>
+    /// The same with the path that this process was called with, so that the new process has the same name.
+    /// </summary>
+    internal static IReadOnlyList<string> ArgumentsAsInvoked { get; } =
+        Arguments is [var program] ? [ProgramName.GetInvokedPath(program)] : Arguments;
+
+    /// <summary>A shell script that runs this program with these words and the script's own arguments.</summary>
+    internal static string CreateExecScript(params string[] words) => Write("exec ", words);
+
+    /// <summary>
+    /// The beginning of a shell script that calls this program with these words, and continues with its exit code.
+    /// </summary>
+    internal static string CreateCallScript(params string[] words) => Write("", words);
+
+    private static string Write(string prefix, string[] words)
+    {
+        StringBuilder text = new("#!/bin/sh\n");
+
+        // A program that is not native finds its runtime with this variable, and Pacemaker passes no environment on.
+        if (Environment.GetEnvironmentVariable("DOTNET_ROOT") is { Length: > 0 } root)
+            text.Append("export DOTNET_ROOT=").Append(Quote(root)).Append('\n');
+        return text.Append(prefix)
+            .AppendJoin(' ', Arguments.Concat(words).Select(Quote))
+            .Append(" \"$@\"\n")
+            .ToString();
+    }
+
+    private static string[] Find()
+    {
+        var program = Environment.ProcessPath ?? throw new ClusterException("cannot find the path of the dcp binary");
+        return Path.GetFileNameWithoutExtension(program) == "dotnet"
+            ? [program, Path.Combine(AppContext.BaseDirectory, "dcp.dll")]
+            : [program];
+    }
+
+    private static string Quote(string word) => $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+}

@@ -1,0 +1,88 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Xml.Linq;
+using Dcp.Cluster.Agents;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Checks whether a host can use the floating addresses of a bundle: their interface must exist, and no host outside
+/// the cluster may have them.
+/// </summary>
+internal static class AddressCheck
+{
+    /// <param name="isMember">Corosync and Pacemaker already run here, so this host may rightly have an
+    /// address.</param>
+    /// <returns>True if a host of the cluster already has one of them, so that the cluster is in use.</returns>
+    /// <exception cref="ClusterInputException">The message has the problem, and the addresses that were
+    /// found.</exception>
+    internal static async Task<bool> CheckAsync(ClusterBundle bundle, bool isMember)
+    {
+        var isServed = false;
+        foreach (var (address, prefix, nic) in ReadAddresses(bundle))
+        {
+            if (
+                !isMember
+                && Networks.FindInterface(found => found.Address.Equals(address), includeLoopback: true) is { } own
+            )
+                throw new ClusterInputException(
+                    $"{address} is already configured on {own}, outside Pacemaker; "
+                        + $"remove it with 'ip address del {address}/{prefix} dev {own}'"
+                );
+            isServed |= await CheckOwnersAsync(bundle, address, ChooseInterface(address, prefix, nic))
+                .ConfigureAwait(false);
+        }
+
+        return isServed;
+    }
+
+    private static async Task<bool> CheckOwnersAsync(ClusterBundle bundle, IPAddress address, string device)
+    {
+        var owners = await Neighbours.FindOwnersAsync(device, address).ConfigureAwait(false);
+        if (owners.Count == 0)
+            return false;
+
+        // A running member has the address rightly. The hardware addresses of members are found with their own IP
+        // addresses.
+        HashSet<string> members = [];
+        foreach (var member in bundle.Members.SelectMany(member => member.Addresses).Select(IPAddress.Parse))
+            members.UnionWith(await Neighbours.FindOwnersAsync(device, member).ConfigureAwait(false));
+        if (owners.FirstOrDefault(owner => !members.Contains(owner)) is { } foreignOwner)
+            throw new ClusterInputException(
+                $"{address} is in use by {FormatHardwareAddress(foreignOwner)}, which is not a cluster node (interface {device})"
+            );
+        return true;
+    }
+
+    private static string ChooseInterface(IPAddress address, int prefix, string? nic)
+    {
+        if (nic is null)
+            return Networks.FindInterfaceInNetwork(address)
+                ?? throw new ClusterInputException(
+                    $"vip {address}/{prefix}: no interface on this node has an address in that subnet; add the "
+                        + "interface name after the address"
+                );
+        string[] interfaces = [.. NetworkInterface.GetAllNetworkInterfaces().Select(found => found.Name)];
+        return interfaces.Contains(nic)
+            ? nic
+            : throw new ClusterInputException(
+                $"vip {address}: this node has no interface '{nic}'; available: {string.Join(", ", interfaces)}"
+            );
+    }
+
+    private static IEnumerable<(IPAddress Address, int Prefix, string? Nic)> ReadAddresses(ClusterBundle bundle) =>
+        from primitive in XElement.Parse(bundle.Cib).Descendants("primitive")
+        where primitive.Attribute("type")?.Value == AgentProgram.Vip
+        let values = primitive
+            .Element("instance_attributes")!
+            .Elements("nvpair")
+            .ToDictionary(pair => pair.Attribute("name")!.Value, pair => pair.Attribute("value")!.Value)
+        select (
+            IPAddress.Parse(values["ip"]),
+            int.Parse(values["cidr_netmask"], System.Globalization.CultureInfo.InvariantCulture),
+            values.GetValueOrDefault("nic")
+        );
+
+    private static string FormatHardwareAddress(string hardware) =>
+        string.Join(':', hardware.Chunk(2).Select(pair => new string(pair)));
+}

@@ -1,0 +1,133 @@
+using System.Xml.Linq;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Updates a running cluster's configuration to that of a bundle, but only the elements that dcp writes. An
+/// administrator's additions stay, and unchanged elements are written as they are, so that nothing is restarted or
+/// moved. All in one step, or not at all.
+/// </summary>
+internal static class CibUpdater
+{
+    private const string RemovedDevice = "removed fence-";
+
+    private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Adds all resources of the bundle to a cluster that has none. True if it has done so. A cluster uses the newest
+    /// configuration of its hosts, which may be an empty one.
+    /// </summary>
+    /// <exception cref="ClusterException">Pacemaker does not answer, or refuses the change.</exception>
+    internal static async Task<bool> TryInitializeAsync(ClusterBundle bundle, CancellationToken cancellation)
+    {
+        var isInitialized = false;
+        await Polling
+            .UntilAsync(
+                async () =>
+                {
+                    if ((await MemberChange.ReadResourcesAsync().ConfigureAwait(false)).HasElements)
+                        return true;
+                    await ApplyAsync(bundle).ConfigureAwait(false);
+                    return isInitialized = true;
+                },
+                s_responseTimeout,
+                cancellation
+            )
+            .ConfigureAwait(false);
+        return isInitialized;
+    }
+
+    /// <summary>Returns descriptions of the added, changed and removed elements.</summary>
+    /// <exception cref="ClusterException">Pacemaker does not answer here, or refuses the change. Nothing was
+    /// changed.</exception>
+    internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle)
+    {
+        await Watchdog.CheckAsync(bundle, isRunning: true).ConfigureAwait(false);
+        var configuration = XElement.Parse(
+            await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
+        );
+        var changed = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
+        await MemberChange
+            .RequireOffAsync(
+                changed
+                    .Where(line => line.StartsWith(RemovedDevice, StringComparison.Ordinal))
+                    .Select(line => line[RemovedDevice.Length..])
+            )
+            .ConfigureAwait(false);
+        if (changed.Count > 0)
+            await ExternalTool
+                .GetOutputAsync([
+                    "cibadmin",
+                    "--replace",
+                    "--scope",
+                    "configuration",
+                    "--xml-text",
+                    configuration.ToString(SaveOptions.DisableFormatting),
+                ])
+                .ConfigureAwait(false);
+        return changed;
+    }
+
+    /// <summary>Changes <paramref name="configuration"/> to the wanted one, and returns the differences.</summary>
+    internal static IReadOnlyList<string> Reconcile(XElement configuration, XElement desired)
+    {
+        List<string> changed = [];
+        foreach (var section in desired.Elements())
+        {
+            if (configuration.Element(section.Name) is null)
+                configuration.Add(new XElement(section.Name));
+            changed.AddRange(ReconcileSection(configuration.Element(section.Name)!, section));
+        }
+
+        return changed;
+    }
+
+    private static List<string> ReconcileSection(XElement current, XElement desired)
+    {
+        List<string> changed = [];
+        foreach (var element in desired.Elements())
+        {
+            var before = current.Elements().FirstOrDefault(found => GetId(found) == GetId(element));
+            if (before is null)
+            {
+                current.Add(element);
+                changed.Add($"added {GetId(element)}");
+            }
+            else if (
+                OperatorOverrides.Merge(before, element) is var kept
+                && !XNode.DeepEquals(Normalize(before), Normalize(kept))
+            )
+            {
+                before.ReplaceWith(kept);
+                changed.Add($"changed {GetId(element)}");
+            }
+        }
+
+        foreach (
+            var old in current
+                .Elements()
+                .Where(old =>
+                    ResourceNames.IsManaged(old) && desired.Elements().All(element => GetId(element) != GetId(old))
+                )
+                .ToList()
+        )
+        {
+            old.Remove();
+            changed.Add($"removed {GetId(old)}");
+        }
+
+        return changed;
+    }
+
+    private static string GetId(XElement element) => element.Attribute("id")?.Value ?? "";
+
+    /// <summary>Sorts attributes and named elements, because their order has no meaning.</summary>
+    private static XElement Normalize(XElement element) =>
+        new(
+            element.Name,
+            element.Attributes().OrderBy(attribute => attribute.Name.LocalName, StringComparer.Ordinal),
+            element.Elements().OrderBy(GetId, StringComparer.Ordinal).Select(Normalize)
+        );
+}

@@ -1,0 +1,177 @@
+using System.Formats.Tar;
+using System.Security.Cryptography;
+using System.Text;
+using System.Xml.Linq;
+using Dcp.Cluster.Config;
+using Dcp.Server.Config.Ini;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// The files for every host of a cluster in a single one, which <c>init</c> writes and <c>join</c> reads:
+/// corosync.conf, the key, and the configurations of Pacemaker and dcp. Any host with it can become a member, so only
+/// its owner may read it.
+/// </summary>
+internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string Cib, string PoolerConfig, string Nodes)
+{
+    internal const string PoolerFile = "/etc/dcp/dcp.ini";
+
+    private const string ConfName = "corosync.conf";
+    private const string KeyName = "authkey";
+    private const string CibName = "cib.xml";
+    private const string PoolerName = "dcp.ini";
+    private const string NodesName = "nodes";
+    private const string DigestName = "sha256";
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>The largest part is dcp's configuration.</summary>
+    private const int MaxEntrySize = TextFile.MaxConfigSize;
+
+    /// <param name="key">The key of an earlier bundle of the same cluster; null for a new one.</param>
+    internal static ClusterBundle Create(ClusterConfig config, string poolerConfig, byte[]? key) =>
+        Create(
+            Corosync.CorosyncConf.Write(config.Name, config.Nodes, config.Timing, config.QuorumDevice),
+            key ?? Corosync.AuthKey.Create(),
+            Pacemaker.Cib.Document(config.ToModel(PoolerFile)).ToString(),
+            poolerConfig,
+            config.Nodes
+        );
+
+    internal static ClusterBundle Create(
+        string conf,
+        byte[] key,
+        string cib,
+        string poolerConfig,
+        IReadOnlyList<Corosync.ClusterNode> nodes
+    ) =>
+        new(
+            conf,
+            key,
+            cib,
+            poolerConfig,
+            string.Concat(nodes.Select(node => $"{node.Name} {string.Join(' ', node.Addresses)}\n"))
+        );
+
+    internal bool HasQuorumDevice => CorosyncConf.Contains(Corosync.QuorumDevice.Model, StringComparison.Ordinal);
+
+    /// <summary>Time after which a watchdog resets its host; null without one.</summary>
+    internal int? WatchdogSeconds => Pacemaker.Cib.ReadWatchdogSeconds(XElement.Parse(Cib));
+
+    /// <summary>The name and addresses of each node.</summary>
+    internal IReadOnlyList<(string Name, string[] Addresses)> Members =>
+        [
+            .. Nodes
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => line.Split(' '))
+                .Select(words => (words[0], words[1..])),
+        ];
+
+    internal void Write(string path)
+    {
+        using MemoryStream file = new();
+        using (TarWriter writer = new(file, leaveOpen: true))
+        {
+            foreach (var (name, content) in Files().Append((DigestName, Encoding.ASCII.GetBytes(ComputeDigest()))))
+            {
+                using MemoryStream data = new(content);
+                writer.WriteEntry(
+                    new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = data, Mode = OwnerOnly }
+                );
+            }
+        }
+
+        ClusterFiles.WriteAtomically(path, file.ToArray(), OwnerOnly);
+    }
+
+    /// <exception cref="ClusterInputException">The file is not a bundle.</exception>
+    internal static ClusterBundle Read(string path)
+    {
+        Dictionary<string, byte[]> files = [];
+        try
+        {
+            using var file = File.OpenRead(path);
+            using TarReader reader = new(file);
+            while (reader.GetNextEntry() is { } entry)
+            {
+                if (entry.DataStream is not { } data || entry.Length > MaxEntrySize)
+                    continue;
+                using MemoryStream content = new();
+                data.CopyTo(content);
+                files[entry.Name] = content.ToArray();
+            }
+        }
+        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new ClusterInputException($"{path}: no such file; create it with 'dcp cluster init'", e);
+        }
+        catch (Exception e) when (e is EndOfStreamException or InvalidDataException)
+        {
+            throw new ClusterInputException(
+                $"{path} is not a bundle from 'dcp cluster init': it is truncated or not a tar archive",
+                e
+            );
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new ClusterInputException($"cannot read bundle {path}: {e.Message}", e);
+        }
+
+        string[] missing =
+        [
+            .. new[] { ConfName, KeyName, CibName, PoolerName, NodesName, DigestName }.Where(name =>
+                !files.ContainsKey(name)
+            ),
+        ];
+        if (missing.Length > 0)
+            throw new ClusterInputException(
+                $"{path} is not a bundle from 'dcp cluster init': missing {string.Join(", ", missing)}"
+            );
+        if (files[KeyName].Length != Corosync.AuthKey.Length)
+            throw new ClusterInputException(
+                $"{path}: its authkey has {files[KeyName].Length} bytes instead of {Corosync.AuthKey.Length}"
+            );
+        ClusterBundle bundle = new(Text(ConfName), files[KeyName], Text(CibName), Text(PoolerName), Text(NodesName));
+        return bundle.ComputeDigest() == Text(DigestName)
+            ? bundle
+            : throw new ClusterInputException(
+                $"{path} is damaged or was edited: its checksum does not match. "
+                    + "Copy it again, or rerun 'dcp cluster init'"
+            );
+
+        string Text(string name) => Encoding.UTF8.GetString(files[name]);
+    }
+
+    /// <summary>The names of the parts that differ from another bundle.</summary>
+    internal IReadOnlyList<string> FindDifferences(ClusterBundle other) =>
+        [
+            .. Files()
+                .Zip(other.Files())
+                .Where(pair => !pair.First.Content.AsSpan().SequenceEqual(pair.Second.Content))
+                .Select(pair => pair.First.Name),
+        ];
+
+    /// <summary>
+    /// A digest that detects a bundle with parts from different runs, or a damaged copy, before a host would lose
+    /// contact to the others.
+    /// </summary>
+    private string ComputeDigest()
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        foreach (var (name, content) in Files())
+        {
+            hash.AppendData(Encoding.UTF8.GetBytes($"{name} {content.Length}\n"));
+            hash.AppendData(content);
+        }
+
+        return Convert.ToHexStringLower(hash.GetHashAndReset());
+    }
+
+    private IEnumerable<(string Name, byte[] Content)> Files()
+    {
+        yield return (ConfName, Encoding.UTF8.GetBytes(CorosyncConf));
+        yield return (KeyName, AuthKey);
+        yield return (CibName, Encoding.UTF8.GetBytes(Cib));
+        yield return (PoolerName, Encoding.UTF8.GetBytes(PoolerConfig));
+        yield return (NodesName, Encoding.UTF8.GetBytes(Nodes));
+    }
+}

@@ -1,0 +1,139 @@
+using System.Text;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>Controls the running cluster from one of its hosts, with Pacemaker's tools.</summary>
+internal static class ClusterControl
+{
+    /// <summary>CRM_EX_DISCONNECT of Pacemaker's tools.</summary>
+    private const int NotConnected = 102;
+
+    private static readonly TimeSpan s_moveTimeout = TimeSpan.FromSeconds(60);
+
+    /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
+    internal static async Task<ClusterView> GetViewAsync()
+    {
+        string[] command = ["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"];
+        if (!ExternalTool.IsInstalled(command[0]))
+            throw new ClusterException(
+                "Pacemaker is not installed on this node, and 'dcp cluster join' does not install it. "
+                    + "See docs/high-availability.md for the required packages"
+            );
+        var result = await ExternalTool.RunAsync(command, ExternalTool.DefaultTimeout).ConfigureAwait(false);
+        if (result.Ok)
+            return ClusterView.Parse(result.Output);
+        throw new ClusterException(
+            result.ExitCode == NotConnected
+            || result.ErrorMessage.Contains("Connection refused", StringComparison.Ordinal)
+                ? "Pacemaker is not running on this node; join the cluster with 'dcp cluster join', or run 'systemctl "
+                    + "start pacemaker' if the node is already a member"
+                : $"crm_mon: {result.ErrorMessage}"
+        );
+    }
+
+    /// <summary>Writes the problems first, then the state.</summary>
+    internal static string Describe(ClusterView view, IReadOnlyList<ClusterFinding> findings)
+    {
+        StringBuilder text = new();
+        foreach (var finding in findings)
+            text.Append($"PROBLEM: {finding.Text} | {finding.Command}\n");
+        var fencing =
+            view.Coordinator is null ? "-"
+            : view.Fencing ? "on"
+            : "OFF";
+        text.Append($"{(view.Quorum ? "quorum" : "NO QUORUM")}, coordinator {view.Coordinator ?? "-"}, ");
+        text.Append($"fencing {fencing}{(view.Maintenance ? ", MAINTENANCE: nothing is moved or restarted" : "")}\n");
+        foreach (var node in view.Nodes)
+        {
+            var here = view
+                .Resources.Where(resource => resource.Node == node.Name && resource.Active)
+                .Select(resource => resource.Name.Split(':')[0] + (resource.Failed ? " (FAILED)" : ""));
+            var database = node.ReachesDatabase switch
+            {
+                true => "database reachable",
+                false => "DATABASE UNREACHABLE",
+                null => "database unknown",
+            };
+            var state =
+                node.Unclean ? "UNCLEAN"
+                : node.Online ? "online"
+                : "offline";
+            text.Append($"{node.Name}: {state}, {database}, {string.Join(' ', here)}\n");
+        }
+
+        return text.ToString();
+    }
+
+    /// <summary>Moves an address, and returns when it has arrived.</summary>
+    internal static async Task MoveAsync(string vip, string? to)
+    {
+        var view = await GetViewAsync().ConfigureAwait(false);
+        if (view.Resources.All(resource => resource.Name != vip))
+        {
+            var known = view
+                .Resources.Select(resource => resource.Name)
+                .Where(name => name.StartsWith("vip", StringComparison.Ordinal));
+            throw new ClusterInputException($"unknown VIP '{vip}'; available: {string.Join(", ", known)}");
+        }
+
+        var from = view.FindHost(vip);
+        to ??= FindBestHost(from, view)
+            ?? throw new ClusterException("no other node can run this VIP; see 'dcp cluster status'");
+        if (from == to)
+            return;
+        if (GetMoveBlocker(to, view) is { } reason)
+            throw new ClusterInputException(reason);
+        await ExternalTool
+            .GetOutputAsync(["crm_resource", "--resource", vip, "--move", "--node", to])
+            .ConfigureAwait(false);
+        try
+        {
+            if (!await Polling.UntilAsync(HasArrivedAsync, s_moveTimeout).ConfigureAwait(false))
+                throw new ClusterException($"{vip} did not move to {to} within {s_moveTimeout.TotalSeconds} s");
+        }
+        finally
+        {
+            await Polling
+                .RetryAsync(() => ExternalTool.GetOutputAsync(["crm_resource", "--resource", vip, "--clear"]))
+                .ConfigureAwait(false);
+        }
+
+        async Task<bool> HasArrivedAsync() => (await GetViewAsync().ConfigureAwait(false)).FindHost(vip) == to;
+    }
+
+    /// <summary>
+    /// The other host that suits an address best; null if none can take it. From one that lacks its files or its
+    /// database, Pacemaker would move the address again (<see cref="Cib"/>).
+    /// </summary>
+    internal static string? FindBestHost(string? from, ClusterView view) =>
+        view
+            .Nodes.Where(node => node.Name != from && GetMoveBlocker(node.Name, view) is null)
+            .OrderBy(node => node.Port == "0")
+            .ThenBy(node => node.ReachesDatabase != true)
+            .ThenBy(node => view.GetAddresses(node.Name).Count)
+            .FirstOrDefault()
+            ?.Name;
+
+    /// <summary>The reason why no address can move to this host now; null if one can.</summary>
+    internal static string? GetMoveBlocker(string host, ClusterView view) =>
+        view.Nodes.FirstOrDefault(node => node.Name == host) switch
+        {
+            null => $"unknown node '{host}'; available: {string.Join(", ", view.Nodes.Select(node => node.Name))}",
+            _ when view.Maintenance => "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
+            { Online: false } => $"{host} is not online",
+            { IsStandby: true } => $"{host} is in standby and cannot run resources",
+            _ when !view.Resources.Any(found => found.IsPooler && found.Node == host && found.Active) =>
+                $"dcp is not running on {host}",
+            _ => null,
+        };
+
+    internal static async Task SetMaintenanceAsync(bool on)
+    {
+        await GetViewAsync().ConfigureAwait(false);
+        await ExternalTool
+            .GetOutputAsync(["crm_attribute", "--name", "maintenance-mode", "--update", on ? "true" : "false"])
+            .ConfigureAwait(false);
+    }
+}

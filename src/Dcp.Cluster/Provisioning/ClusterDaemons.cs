@@ -1,0 +1,170 @@
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>Corosync and Pacemaker on this host: with systemd if it is running, otherwise as plain processes.</summary>
+internal static class ClusterDaemons
+{
+    private const string StartPacemakerScript = """
+        export PCMK_logfile=/var/log/pacemaker/pacemaker.log PCMK_logfacility=none
+        setsid pacemakerd -f </dev/null >>/var/log/pacemaker/pacemakerd.out 2>&1 &
+        """;
+
+    private const string StopDaemonsScript = """
+        for daemon in "$@"; do
+            for pid in $(pidof $daemon); do
+                # Those of a lab's hosts can be seen from here, and are not this host's.
+                [ "$(readlink /proc/$pid/ns/net)" = "$(readlink /proc/$$/ns/net)" ] || continue
+                kill $pid
+                for i in $(seq 400); do kill -0 $pid 2>/dev/null || break; sleep 0.1; done
+            done
+        done
+        """;
+
+    private const string QuorumDeviceName = "corosync-qdevice";
+    private const string QuorumDeviceProgram = "/usr/sbin/corosync-qdevice";
+    private const string Certificates = "/etc/corosync/qdevice/net/nssdb";
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(120);
+
+    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
+
+    private static bool HasSystemd => Directory.Exists("/run/systemd/system");
+
+    /// <exception cref="ClusterException">It is not known, because Corosync does not answer in time.</exception>
+    internal static async Task<bool> AreRunningAsync() =>
+        await ExternalTool.SucceedsAsync(["corosync-cfgtool", "-s"]).ConfigureAwait(false)
+        && await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]).ConfigureAwait(false);
+
+    /// <summary>Starts both, now and at each boot.</summary>
+    /// <exception cref="ClusterException">One of them does not start.</exception>
+    internal static async Task StartAsync()
+    {
+        if (HasSystemd)
+        {
+            await WaitForControllerAsync().ConfigureAwait(false);
+
+            // A restart of Corosync also restarts Pacemaker, and another restart directly afterwards would hang.
+            await RunCheckedAsync(["systemctl", "stop", "pacemaker"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "enable", "corosync", "pacemaker"]).ConfigureAwait(false);
+            if (Watchdog.IsManaged)
+                await RunCheckedAsync(["systemctl", "enable", "sbd"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "restart", "corosync"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "start", "pacemaker"]).ConfigureAwait(false);
+            return;
+        }
+
+        // A running daemon would keep its old configuration, and prevent the new one from starting.
+        await StopAsync().ConfigureAwait(false);
+        const string Script = """
+            setsid corosync -f </dev/null >>/var/log/corosync/corosync.out 2>&1 &
+            for i in $(seq 200); do corosync-cfgtool -s >/dev/null 2>&1 && break; sleep 0.1; done
+            corosync-cfgtool -s >/dev/null || exit 1
+            """;
+        await RunCheckedAsync(["sh", "-c", Script]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", StartPacemakerScript]).ConfigureAwait(false);
+    }
+
+    /// <summary>Takes effect with the next start of Corosync.</summary>
+    internal static async Task DisableWatchdogAsync()
+    {
+        if (HasSystemd)
+            await RunCheckedAsync(["systemctl", "disable", "sbd"]).ConfigureAwait(false);
+    }
+
+    /// <exception cref="ClusterInputException">The bundle needs a quorum device, which this host cannot
+    /// use.</exception>
+    internal static void CheckQuorumDevice(ClusterBundle bundle)
+    {
+        if (!bundle.HasQuorumDevice)
+            return;
+        if (!File.Exists(QuorumDeviceProgram))
+            throw new ClusterInputException($"qnetd requires {QuorumDeviceProgram} (package corosync-qdevice)");
+        if (bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal) && !File.Exists(Certificates))
+            throw new ClusterInputException(
+                $"qnetd with tls requires certificates ({Certificates}); create them for all nodes with "
+                    + "'corosync-qdevice-net-certutil -Q'"
+            );
+    }
+
+    /// <summary>Starts or stops the use of the quorum device, while Corosync is running.</summary>
+    internal static async Task SetQuorumDeviceAsync(bool isEnabled)
+    {
+        if (!File.Exists(QuorumDeviceProgram))
+            return;
+        if (HasSystemd)
+        {
+            await RunCheckedAsync(["systemctl", isEnabled ? "enable" : "disable", QuorumDeviceName])
+                .ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", isEnabled ? "restart" : "stop", QuorumDeviceName])
+                .ConfigureAwait(false);
+
+            // The service always ends with an error when it is stopped, and systemd would report the host as degraded.
+            if (!isEnabled)
+                await ExternalTool
+                    .RunAsync(["systemctl", "reset-failed", QuorumDeviceName], s_timeout)
+                    .ConfigureAwait(false);
+            return;
+        }
+
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", QuorumDeviceName]).ConfigureAwait(false);
+        if (isEnabled)
+            await RunCheckedAsync([QuorumDeviceProgram]).ConfigureAwait(false);
+    }
+
+    /// <summary>Restarts Pacemaker. Corosync continues.</summary>
+    internal static async Task RestartPacemakerAsync()
+    {
+        await WaitForControllerAsync().ConfigureAwait(false);
+        if (HasSystemd)
+        {
+            await RunCheckedAsync(["systemctl", "restart", "pacemaker"]).ConfigureAwait(false);
+            return;
+        }
+
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", "pacemakerd"]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", StartPacemakerScript]).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops both, now and for later boots. Pacemaker first moves the resources of this host away.</summary>
+    internal static async Task StopAsync()
+    {
+        await WaitForControllerAsync().ConfigureAwait(false);
+        if (HasSystemd)
+        {
+            await RunCheckedAsync(["systemctl", "disable", "--now", "pacemaker"]).ConfigureAwait(false);
+            await RunCheckedAsync(["systemctl", "disable", "--now", "corosync"]).ConfigureAwait(false);
+            if (Watchdog.IsManaged)
+                await DisableWatchdogAsync().ConfigureAwait(false);
+            return;
+        }
+
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", "pacemakerd", "corosync"]).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Waits until Pacemaker's controller listens. It misses a signal that arrives during its start, and would then
+    /// never end.
+    /// </summary>
+    private static async Task WaitForControllerAsync() =>
+        await Polling
+            .UntilAsync(
+                async () =>
+                    File.ReadLines("/proc/net/unix").Any(IsController)
+                    || !await ExternalTool.SucceedsAsync(["pidof", "pacemakerd"]).ConfigureAwait(false),
+                s_startTimeout
+            )
+            .ConfigureAwait(false);
+
+    /// <summary>
+    /// The line is for the controller's socket in the kernel's list for this network namespace, where names are padded.
+    /// </summary>
+    private static bool IsController(string line) => line.Contains(" @crmd", StringComparison.Ordinal);
+
+    private static async Task RunCheckedAsync(IReadOnlyList<string> command)
+    {
+        var result = await ExternalTool.RunAsync(command, s_timeout).ConfigureAwait(false);
+        if (!result.Ok)
+            throw new ClusterException($"{string.Join(' ', command.Take(3))}: {result.ErrorMessage}");
+    }
+}

@@ -1,0 +1,341 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Text;
+using System.Text.RegularExpressions;
+using Dcp.Cluster.Agents;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+using Dcp.Server.Config;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>Makes this host a member of a cluster, or removes it.</summary>
+internal sealed partial class ClusterMember(string etc, string cibFile, string agents)
+{
+    private const UnixFileMode PublicMode =
+        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan s_membershipTimeout = TimeSpan.FromSeconds(5);
+    private const UnixFileMode SecretMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    internal ClusterMember()
+        : this("/etc/corosync", "/var/lib/pacemaker/cib/cib.xml", "/usr/lib/ocf/resource.d") { }
+
+    private string ConfPath => $"{etc}/corosync.conf";
+
+    private string KeyPath => $"{etc}/authkey";
+
+    // A join writes this file, and a leave removes it last. So a leave can be repeated as long as it exists.
+    private string LastAgentPath => $"{agents}/dcp/{AgentProgram.Vip}";
+
+    /// <summary>
+    /// Writes changed files, and starts the daemons if they are not running or if their configuration has changed.
+    /// Returns a description of the steps.
+    /// </summary>
+    /// <exception cref="ClusterInputException">The bundle does not fit this host.</exception>
+    /// <exception cref="ClusterException">A step has failed. The files are as before.</exception>
+    internal async Task<IReadOnlyList<string>> JoinAsync(ClusterBundle bundle, CancellationToken cancellation)
+    {
+        var node = FindLocalNode(bundle, LocalAddresses())
+            ?? throw new ClusterInputException(
+                $"this host has none of the cluster's addresses: {string.Join("; ", bundle.Members.Select(member => $"{member.Name} {string.Join(' ', member.Addresses)}"))}"
+            );
+        if (FindForeignCluster(bundle) is { } other)
+            throw new ClusterInputException(
+                $"this host is already a member of cluster '{other}' ({ConfPath}); run 'dcp cluster leave' first"
+            );
+        CheckPooler(bundle);
+        var isRunning = await ClusterDaemons.AreRunningAsync().ConfigureAwait(false);
+
+        // Packages of some distributions start a cluster of their own, with only this host and no resources.
+        var isMember = isRunning && IsSameCluster(bundle);
+        await Watchdog.CheckAsync(bundle, isMember).ConfigureAwait(false);
+        ClusterDaemons.CheckQuorumDevice(bundle);
+        var removesHosts =
+            isMember
+            && await MemberChange
+                .CheckJoinAsync(await File.ReadAllTextAsync(ConfPath, cancellation).ConfigureAwait(false), bundle)
+                .ConfigureAwait(false);
+        var isServed = await AddressCheck.CheckAsync(bundle, isMember).ConfigureAwait(false);
+        // Only a host that Corosync itself calls alone has no others to meet.
+        var mustWaitForPeers = isMember ? await CountOnlineAsync().ConfigureAwait(false) != 1 : isServed;
+        ClusterFiles files = new();
+        DaemonChange daemons = new(isRunning);
+        try
+        {
+            if (!isMember && !HasResources(bundle))
+            {
+                // Pacemaker writes its configuration again when it ends, and reads copies of it when it starts.
+                await daemons.StopAsync().ConfigureAwait(false);
+                foreach (var copy in CibFiles())
+                    files.Remove(copy);
+            }
+
+            await WriteAsync(files, bundle, cancellation).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+            if (!bundle.HasQuorumDevice && files.Changed.Contains(ConfPath))
+                await ClusterDaemons.SetQuorumDeviceAsync(false).ConfigureAwait(false);
+            if (!isMember || files.Changed.Contains(KeyPath))
+                await daemons.StartAsync().ConfigureAwait(false);
+            else if (files.Changed.Contains(ConfPath))
+                await daemons.ReloadAsync().ConfigureAwait(false);
+            if (bundle.HasQuorumDevice && daemons.HasChanged)
+                await ClusterDaemons.SetQuorumDeviceAsync(true).ConfigureAwait(false);
+            if (mustWaitForPeers && daemons.HasChanged)
+                await WaitForPeersAsync(isMember, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            await RollbackAsync(files, daemons).ConfigureAwait(false);
+            throw;
+        }
+
+        if (removesHosts)
+            await MemberChange.PurgeRemovedAsync(bundle, node, cancellation).ConfigureAwait(false);
+        return
+        [
+            $"this host is node {node}",
+            .. files.Changed.Select(path => $"wrote {path}"),
+            daemons.Description,
+            .. await CompleteAsync(bundle, files, cancellation).ConfigureAwait(false),
+        ];
+    }
+
+    /// <summary>Restores the old files, and the previous state of the daemons.</summary>
+    private async Task RollbackAsync(ClusterFiles files, DaemonChange daemons)
+    {
+        var hadWatchdog = Watchdog.IsManaged;
+        files.Rollback();
+        if (hadWatchdog && !Watchdog.IsManaged)
+            await ClusterDaemons.DisableWatchdogAsync().ConfigureAwait(false);
+        await SetCibOwnerAsync().ConfigureAwait(false);
+        await daemons.RollbackAsync().ConfigureAwait(false);
+    }
+
+    private async Task WriteAsync(ClusterFiles files, ClusterBundle bundle, CancellationToken cancellation)
+    {
+        files.Write(ConfPath, Encoding.UTF8.GetBytes(bundle.CorosyncConf), PublicMode);
+        files.Write(KeyPath, bundle.AuthKey, SecretMode);
+        await Watchdog.WriteAsync(files, bundle, PublicMode).ConfigureAwait(false);
+        files.Write(ClusterBundle.PoolerFile, Encoding.UTF8.GetBytes(bundle.PoolerConfig), SecretMode);
+        foreach (var agent in new[] { AgentProgram.Pooler, AgentProgram.Vip })
+            files.Write(
+                $"{agents}/dcp/{agent}",
+                Encoding.UTF8.GetBytes(AgentScripts.CreateScript(agent)),
+                AgentScripts.Mode
+            );
+
+        // Corosync does not start without the directory for its log, which some distributions do not create.
+        Directory.CreateDirectory(Corosync.CorosyncConf.LogDirectory);
+
+        // Only before Pacemaker's first start. Later, the configuration belongs to the cluster and not to this host.
+        if (File.Exists(cibFile))
+            return;
+        files.Write(cibFile, Encoding.UTF8.GetBytes(bundle.Cib), SecretMode);
+        cancellation.ThrowIfCancellationRequested();
+        await SetCibOwnerAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Completes the steps that need running daemons. A failure here is no reason to undo the others.
+    /// </summary>
+    private static async Task<IReadOnlyList<string>> CompleteAsync(
+        ClusterBundle bundle,
+        ClusterFiles files,
+        CancellationToken cancellation
+    )
+    {
+        List<string> messages = [];
+        if (files.Changed.Contains(ClusterBundle.PoolerFile))
+            messages.AddRange(await ReloadAsync().ConfigureAwait(false));
+        messages.AddRange(await ReportMissingHostsAsync(bundle, cancellation).ConfigureAwait(false));
+        if (await CibUpdater.TryInitializeAsync(bundle, cancellation).ConfigureAwait(false))
+            messages.Add("the cluster had no resources; created them from the bundle");
+        return messages;
+    }
+
+    /// <summary>
+    /// Pacemaker has resources here. Those of this cluster are kept, and those of another must not be added to it.
+    /// </summary>
+    private bool HasResources(ClusterBundle bundle)
+    {
+        if (!File.Exists(cibFile))
+            return false;
+        var text = File.ReadAllText(cibFile);
+        if (!text.Contains("<primitive", StringComparison.Ordinal))
+            return false;
+        if (!IsSameCluster(bundle) && !text.Contains($"\"{ResourceNames.Clone}\"", StringComparison.Ordinal))
+            throw new ClusterInputException(
+                $"Pacemaker on this node has resources that dcp did not create ({cibFile}); if you do not need "
+                    + "them, stop Pacemaker and move that file away"
+            );
+        return true;
+    }
+
+    private string[] CibFiles() =>
+        Path.GetDirectoryName(cibFile) is { } directory && Directory.Exists(directory)
+            ? Directory.GetFiles(directory, "cib*")
+            : [];
+
+    private async Task SetCibOwnerAsync()
+    {
+        foreach (var file in CibFiles())
+            await ExternalTool.GetOutputAsync(["chown", "hacluster:haclient", file]).ConfigureAwait(false);
+    }
+
+    /// <summary>Checks that dcp's configuration is valid on this host, before anything is written.</summary>
+    private static void CheckPooler(ClusterBundle bundle)
+    {
+        var (config, problems) = PoolerFile.WithSocketDirectory(() =>
+            ConfigLoader.LoadText(bundle.PoolerConfig, ClusterBundle.PoolerFile)
+        );
+        var errors = problems.Where(problem => problem.Severity >= ProblemSeverity.Fault).ToArray();
+        if (config is null || errors.Length > 0)
+            throw new ClusterInputException(
+                $"dcp's configuration has problems on this node: {string.Join("; ", errors.AsEnumerable())}"
+            );
+    }
+
+    /// <summary>Makes a running dcp reload a changed file.</summary>
+    private static async Task<IReadOnlyList<string>> ReloadAsync()
+    {
+        if (ManagedPooler.Find() is not { Socket: { } socket } record)
+            return [];
+        if (
+            await new PoolerEndPoint(socket).RunCommandAsync("RELOAD", s_peerTimeout).ConfigureAwait(false) is
+            { } problem
+        )
+            return [$"could not reload dcp: {problem}"];
+        var file = PoolerFile.Read(ClusterBundle.PoolerFile, isForStart: false);
+        return record.Port == file.Port
+            ? ["reloaded dcp"]
+            :
+            [
+                $"reloaded dcp; it keeps listening on port {record.Port} until you run 'dcp cluster restart' on "
+                    + "this node",
+            ];
+    }
+
+    /// <summary>
+    /// Reports missing hosts. Two hosts start no resource before both are present, and more than two not before a
+    /// majority is.
+    /// </summary>
+    private static async Task<IReadOnlyList<string>> ReportMissingHostsAsync(
+        ClusterBundle bundle,
+        CancellationToken cancellation
+    )
+    {
+        var online = 0;
+        var areAllOnline = await Polling
+            .UntilAsync(
+                async () => (online = await CountOnlineAsync().ConfigureAwait(false)) >= bundle.Members.Count,
+                s_membershipTimeout,
+                cancellation
+            )
+            .ConfigureAwait(false);
+        if (areAllOnline)
+            return [];
+        return
+        [
+            $"{online} of {bundle.Members.Count} nodes are online so far; run 'dcp cluster join' on the others. "
+                + "A node that has joined but is not counted has a different key or is unreachable (UDP 5405 to 5412)",
+        ];
+    }
+
+    /// <summary>Waits until other running hosts are visible with the new configuration.</summary>
+    private static async Task WaitForPeersAsync(bool isMember, CancellationToken cancellation)
+    {
+        var seesPeers = await Polling
+            .UntilAsync(async () => await CountOnlineAsync().ConfigureAwait(false) > 1, s_peerTimeout, cancellation)
+            .ConfigureAwait(false);
+        if (!seesPeers)
+            throw new ClusterException(
+                isMember
+                    ? "this bundle cuts the node off from the others: its key or addresses differ from theirs. "
+                        + "All changes were rolled back"
+                    : "the cluster is already running, but its nodes do not know this one; run 'dcp cluster "
+                        + "join' with this bundle on each of them first. If you already did, they have a different "
+                        + "key or are unreachable. All changes were rolled back"
+            );
+    }
+
+    /// <summary>The number of hosts that this one sees, itself included; 0 if Corosync does not answer.</summary>
+    private static async Task<int> CountOnlineAsync()
+    {
+        var result = await ExternalTool
+            .RunAsync(["corosync-quorumtool", "-l"], TimeSpan.FromSeconds(5))
+            .ConfigureAwait(false);
+
+        // Each member has one line with its number, votes and name. A quorum device has number 0.
+        return result.Output.Split('\n').Count(line => line.TrimStart() is [>= '1' and <= '9', ..]);
+    }
+
+    /// <summary>
+    /// Lets Pacemaker move all resources away, stops the daemons, and removes the files that <see cref="JoinAsync"/>
+    /// has written.
+    /// </summary>
+    /// <exception cref="ClusterInputException"><see cref="JoinAsync"/> did not make this host a member. Nothing was
+    /// changed.</exception>
+    internal async Task LeaveAsync()
+    {
+        // A configuration that dcp has not written belongs to another cluster, or is the distribution's example.
+        if (!File.Exists(LastAgentPath))
+            throw new ClusterInputException(
+                $"this host did not join with 'dcp cluster join' ({LastAgentPath} is missing), so there is nothing to leave"
+            );
+        await ClusterDaemons.StopAsync().ConfigureAwait(false);
+        Watchdog.RemoveSettings();
+
+        // Pacemaker keeps copies of its configuration, and would use them again.
+        foreach (var path in CibFiles().Concat([ConfPath, KeyPath, $"{agents}/dcp/{AgentProgram.Pooler}"]))
+            File.Delete(path);
+        File.Delete(LastAgentPath);
+    }
+
+    /// <summary>The node whose first address is one of these.</summary>
+    internal static string? FindLocalNode(ClusterBundle bundle, IReadOnlyCollection<string> addresses) =>
+        bundle
+            .Members.Where(member => member.Addresses.Any(addresses.Contains))
+            .Select(member => member.Name)
+            .FirstOrDefault();
+
+    /// <exception cref="ClusterInputException">This host is not in a cluster, or in another one than the
+    /// bundle's.</exception>
+    internal void RequireSameCluster(ClusterBundle bundle)
+    {
+        if (!File.Exists(ConfPath))
+            throw new ClusterInputException(
+                $"this host is not in a cluster ({ConfPath} is missing); run 'dcp cluster join' first"
+            );
+        if (FindForeignCluster(bundle) is { } other)
+            throw new ClusterInputException(
+                $"this host is a member of cluster '{other}', but the bundle is for '{ReadClusterName(bundle.CorosyncConf)}'"
+            );
+    }
+
+    /// <summary>The name of the cluster in this host's configuration of Corosync; null if there is none.</summary>
+    private string? CurrentClusterName => File.Exists(ConfPath) ? ReadClusterName(File.ReadAllText(ConfPath)) : null;
+
+    private bool IsSameCluster(ClusterBundle bundle) =>
+        CurrentClusterName is { } name && name == ReadClusterName(bundle.CorosyncConf);
+
+    /// <summary>The name of another cluster, whose member this host is. Debian's package has an example.</summary>
+    private string? FindForeignCluster(ClusterBundle bundle) =>
+        CurrentClusterName is { } name and not "debian" && name != ReadClusterName(bundle.CorosyncConf) ? name : null;
+
+    internal static string? ReadClusterName(string conf) =>
+        ClusterNamePattern().Match(conf) is { Success: true } match ? match.Groups[1].Value : null;
+
+    internal static HashSet<string> LocalAddresses() =>
+        [
+            .. NetworkInterface
+                .GetAllNetworkInterfaces()
+                .SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
+                .Select(found => found.Address)
+                .Where(address => !IPAddress.IsLoopback(address))
+                .Select(address => address.ToString()),
+        ];
+
+    [GeneratedRegex(@"^\s*cluster_name:\s*(\S+)", RegexOptions.Multiline)]
+    private static partial Regex ClusterNamePattern();
+}

@@ -1,0 +1,58 @@
+using System.Net;
+using System.Net.NetworkInformation;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>Checks from one host whether the others can be reached.</summary>
+internal static class HostCheck
+{
+    // A packet may be lost, and a busy host answers late.
+    private const int Attempts = 3;
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The addresses that do not answer, with their hosts. Empty if this host is not in the cluster, because it may not
+    /// be able to reach them.
+    /// </summary>
+    internal static async Task<IReadOnlyList<string>> FindUnreachableAsync(ClusterBundle bundle)
+    {
+        if (ClusterMember.FindLocalNode(bundle, ClusterMember.LocalAddresses()) is null)
+            return [];
+        var pings =
+            from member in bundle.Members
+            from address in member.Addresses
+            select (Text: $"{member.Name} ({address})", Answers: PingAsync(IPAddress.Parse(address)));
+        List<string> unreachable = [];
+        foreach (var (text, responds) in pings.ToList())
+        {
+            if (!await responds.ConfigureAwait(false))
+                unreachable.Add(text);
+        }
+
+        return unreachable;
+    }
+
+    private static async Task<bool> PingAsync(IPAddress address)
+    {
+        using Ping ping = new();
+        try
+        {
+            for (var i = 0; i < Attempts; i++)
+            {
+                if ((await ping.SendPingAsync(address, s_timeout).ConfigureAwait(false)).Status == IPStatus.Success)
+                    return true;
+            }
+        }
+        catch (PingException)
+        {
+            // The address cannot be reached.
+        }
+        catch (PlatformNotSupportedException)
+        {
+            // Only root may ask without the program ping, so it is not known.
+            return true;
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,125 @@
+using System.Xml.Linq;
+using Dcp.Cluster.Agents;
+using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Checks the order of steps when hosts are added to or removed from a running cluster. In the wrong order, the others
+/// would have a host in their list that they can neither reach nor fence. They would stop all resources until an
+/// administrator intervenes.
+/// </summary>
+internal static class MemberChange
+{
+    private static readonly TimeSpan s_rejoinTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>Checks a running member before it gets other files.</summary>
+    /// <returns>True if hosts are removed.</returns>
+    /// <exception cref="ClusterInputException">Another step has to come first. The message names it.</exception>
+    internal static async Task<bool> CheckJoinAsync(string conf, ClusterBundle bundle)
+    {
+        if (NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } problem)
+            throw new ClusterInputException(problem);
+        var current = NodeIds.Parse(conf).Keys.ToList();
+        var desired = NodeIds.Parse(bundle.CorosyncConf).Keys.ToList();
+        var removed = current.Except(desired).ToList();
+        await RequireOffAsync(removed).ConfigureAwait(false);
+
+        var devices = GetFenceDevices(XElement.Parse(bundle.Cib));
+        var isMissing = desired.Except(current).Select(ResourceNames.Fence).Where(devices.Contains).ToList();
+        if (isMissing.Count > 0)
+            isMissing.RemoveAll(GetFenceDevices(await ReadResourcesAsync().ConfigureAwait(false)).Contains);
+        if (isMissing.Count > 0)
+            throw new ClusterInputException(
+                "run 'dcp cluster apply' with this bundle on one node first: the cluster has no "
+                    + $"{string.Join(", ", isMissing)} yet, and losing a node that cannot be fenced would stop "
+                    + "everything"
+            );
+        return removed.Count > 0;
+    }
+
+    /// <summary>Checks hosts before their fence devices are removed.</summary>
+    /// <exception cref="ClusterInputException">One of them is running, or may be.</exception>
+    internal static async Task RequireOffAsync(IEnumerable<string> hosts)
+    {
+        var names = hosts.ToList();
+        if (names.Count == 0)
+            return;
+        var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+        foreach (var node in view.Nodes.Where(node => names.Contains(node.Name)))
+        {
+            if (node.Online)
+                throw new ClusterInputException(
+                    $"{node.Name} is not in the bundle but is still a member; run 'dcp cluster leave' on "
+                        + $"{node.Name} first"
+                );
+            if (node.Unclean)
+                throw new ClusterInputException(
+                    $"{node.Name} is unclean (lost but not fenced). Make sure that it is powered off, then run: "
+                        + $"stonith_admin --confirm {node.Name}"
+                );
+        }
+    }
+
+    /// <summary>
+    /// Makes Pacemaker forget removed hosts. Its controller remembers them while it runs, and adds them again when the
+    /// coordinator changes. They would then count as never seen and impossible to fence, and everything would wait for
+    /// them. So the controller is restarted, while the resources here continue.
+    /// </summary>
+    internal static async Task PurgeRemovedAsync(ClusterBundle bundle, string node, CancellationToken cancellation)
+    {
+        var isInMaintenance = (await ClusterControl.GetViewAsync().ConfigureAwait(false)).Maintenance;
+        if (!isInMaintenance)
+            await ClusterControl.SetMaintenanceAsync(true).ConfigureAwait(false);
+        try
+        {
+            await ClusterDaemons.RestartPacemakerAsync().ConfigureAwait(false);
+            var view = await WaitForRejoinAsync(node, cancellation).ConfigureAwait(false);
+            foreach (var removed in view.Nodes.Where(found => bundle.Members.All(member => member.Name != found.Name)))
+                await ExternalTool
+                    .GetOutputAsync(["crm_node", "--force", "--remove", removed.Name], cancellation)
+                    .ConfigureAwait(false);
+
+            // Without a report about its database, this host would lose its addresses to others.
+            await HostReporter
+                .ForThisHost()
+                .ReportAsync(PoolerFile.Read(ClusterBundle.PoolerFile, false), force: true)
+                .ConfigureAwait(false);
+            await Task.Delay(HostReporter.SettleTime, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (!isInMaintenance)
+                await Polling.RetryAsync(() => ClusterControl.SetMaintenanceAsync(false)).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<ClusterView> WaitForRejoinAsync(string node, CancellationToken cancellation)
+    {
+        ClusterView? view = null;
+        return await Polling.UntilAsync(HasRejoinedAsync, s_rejoinTimeout, cancellation).ConfigureAwait(false)
+            ? view!
+            : throw new ClusterException("Pacemaker did not rejoin the cluster after its restart");
+
+        async Task<bool> HasRejoinedAsync()
+        {
+            view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+            return view.Coordinator is not null && view.Nodes.Any(found => found.Name == node && found.Online);
+        }
+    }
+
+    /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
+    internal static async Task<XElement> ReadResourcesAsync() =>
+        XElement.Parse(
+            await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "resources"]).ConfigureAwait(false)
+        );
+
+    private static HashSet<string> GetFenceDevices(XElement cib) =>
+        [
+            .. cib.Descendants("primitive")
+                .Where(found => found.Attribute("class")?.Value == "stonith")
+                .Select(found => found.Attribute("id")?.Value ?? ""),
+        ];
+}

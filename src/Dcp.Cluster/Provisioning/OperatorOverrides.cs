@@ -1,0 +1,54 @@
+using System.Xml.Linq;
+using Dcp.Cluster.Pacemaker;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Settings that an administrator has made with pcs, crmsh or crm_resource in an element that dcp writes: maintenance
+/// mode, a disabled resource, an option with another value. A bundle does not contain them, so they stay.
+/// </summary>
+internal static class OperatorOverrides
+{
+    /// <summary>The wanted element, with the administrator's settings from the present one.</summary>
+    internal static XElement Merge(XElement current, XElement desired)
+    {
+        XElement merged = new(desired);
+        foreach (var part in current.Elements())
+        {
+            var existing = merged.Elements().FirstOrDefault(found => found.Name == part.Name && Id(found) == Id(part));
+            switch (part.Name.LocalName)
+            {
+                case "nvpair" when IsOptions(current):
+                    MergeOption(merged, part);
+                    break;
+                case "meta_attributes" when existing is null:
+                    // It has to come before the clone's resource.
+                    merged.AddFirst(new XElement(part));
+                    break;
+                case "meta_attributes" or "primitive" when existing is not null:
+                    existing.ReplaceWith(Merge(part, existing));
+                    break;
+            }
+        }
+
+        return merged;
+    }
+
+    private static void MergeOption(XElement merged, XElement option)
+    {
+        var existing = merged.Elements("nvpair").FirstOrDefault(found => Name(found) == Name(option));
+        if (existing is null && Name(option) == Cib.WatchdogOption)
+            return;
+        if (existing is null)
+            merged.Add(new XElement(option));
+        else if (!Cib.IsManagedValue(Name(option), option.Attribute("value")?.Value ?? ""))
+            existing.SetAttributeValue("value", option.Attribute("value")?.Value);
+    }
+
+    private static bool IsOptions(XElement element) =>
+        element.Name.LocalName is "cluster_property_set" or "meta_attributes";
+
+    private static string Id(XElement element) => element.Attribute("id")?.Value ?? "";
+
+    private static string Name(XElement element) => element.Attribute("name")?.Value ?? "";
+}

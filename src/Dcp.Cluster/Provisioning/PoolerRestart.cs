@@ -1,0 +1,64 @@
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Restarts this host's dcp with the present program and files. Its addresses first move away, as in a planned move, so
+/// that no transaction is lost.
+/// </summary>
+internal static class PoolerRestart
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(3);
+
+    /// <returns>The host's name.</returns>
+    /// <exception cref="ClusterInputException">There is no other host to serve the clients meanwhile.</exception>
+    /// <exception cref="ClusterException">dcp does not stop or start in time.</exception>
+    internal static async Task<string> RunAsync(CancellationToken cancellation)
+    {
+        var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+        var node = (
+            await ExternalTool.GetOutputAsync(["crm_node", "--name"], cancellation).ConfigureAwait(false)
+        ).Trim();
+        if (view.Maintenance)
+            throw new ClusterInputException(
+                "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
+            );
+        if (
+            !view.Resources.Any(found =>
+                found.IsPooler && found.Node != node && found is { Active: true, Failed: false }
+            )
+        )
+            throw new ClusterInputException("dcp is not running on any other node, so a restart would cause an outage");
+
+        List<string> command = ["crm_resource", "--resource", ResourceNames.Clone, "--node", node];
+        await ExternalTool.GetOutputAsync([.. command, "--ban"], cancellation).ConfigureAwait(false);
+        try
+        {
+            await WaitForStateAsync(node, shouldRun: false, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            await Polling.RetryAsync(() => ExternalTool.GetOutputAsync([.. command, "--clear"])).ConfigureAwait(false);
+        }
+
+        await WaitForStateAsync(node, shouldRun: true, cancellation).ConfigureAwait(false);
+        return node;
+    }
+
+    private static async Task WaitForStateAsync(string node, bool shouldRun, CancellationToken cancellation)
+    {
+        if (!await Polling.UntilAsync(HasStateAsync, s_timeout, cancellation).ConfigureAwait(false))
+            throw new ClusterException(
+                $"dcp did not {(shouldRun ? "start" : "stop")} on {node} within {s_timeout.TotalMinutes} minutes; see "
+                    + "'dcp cluster status'"
+            );
+
+        async Task<bool> HasStateAsync()
+        {
+            var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
+            var here = view.Resources.Where(found => found.Node == node && found.IsPooler).ToList();
+            return shouldRun ? here.Any(found => found is { Active: true, IsSettled: true }) : here.Count == 0;
+        }
+    }
+}

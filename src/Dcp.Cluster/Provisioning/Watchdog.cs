@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Text;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// SBD without a shared disk: a host that has lost the others, or its Pacemaker, stops resetting its watchdog, which
+/// then resets the host. Corosync starts SBD, so this cannot be added to a running cluster.
+/// <para>
+/// SBD's settings are in a file of the distribution, which Pacemaker reads too. dcp adds its own lines at the end,
+/// where they take precedence, and removes them when the host leaves.
+/// </para>
+/// </summary>
+internal static class Watchdog
+{
+    private const string Device = "/dev/watchdog";
+    private const string Program = "/usr/sbin/sbd";
+    private const string BeginMarker = "# Begin of what 'dcp cluster join' has added.\n";
+    private const string EndMarker = "# End of what 'dcp cluster join' has added.\n";
+
+    /// <summary>Up to version 0.1.0, dcp wrote the whole file, which began with this line.</summary>
+    private const string LegacyHeader = "# Written by 'dcp cluster join'.\n";
+
+    private static readonly string[] s_files = ["/etc/sysconfig/sbd", "/etc/default/sbd"];
+
+    /// <summary>Debian's path, if the package has not created another one.</summary>
+    private static string SettingsPath => s_files.FirstOrDefault(File.Exists) ?? s_files[^1];
+
+    internal static Task<bool> IsRunningAsync() => ExternalTool.SucceedsAsync(["pidof", "sbd"]);
+
+    /// <param name="isRunning">The cluster is running on this host.</param>
+    /// <exception cref="ClusterInputException">The bundle needs a watchdog, which this host does not have.</exception>
+    internal static async Task CheckAsync(ClusterBundle bundle, bool isRunning)
+    {
+        if (bundle.WatchdogSeconds is null)
+            return;
+        if (!File.Exists(Program))
+            throw new ClusterInputException($"fence = watchdog requires {Program} (package sbd)");
+        if (!File.Exists(Device))
+            throw new ClusterInputException(
+                $"fence = watchdog requires {Device}; load the driver for the hardware watchdog, or run "
+                    + "'modprobe softdog' if there is none"
+            );
+        if (isRunning && !await IsRunningAsync().ConfigureAwait(false))
+            throw new ClusterInputException(
+                "fence = watchdog cannot be enabled in a running cluster; run 'dcp cluster leave' on all "
+                    + "nodes, then 'dcp cluster join'"
+            );
+    }
+
+    internal static async Task WriteAsync(ClusterFiles files, ClusterBundle bundle, UnixFileMode mode)
+    {
+        if (bundle.WatchdogSeconds is { } seconds)
+        {
+            var before = File.Exists(SettingsPath) ? File.ReadAllText(SettingsPath) : "";
+            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(before, seconds)), mode);
+        }
+        else if (IsManaged)
+        {
+            if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } others)
+                files.Write(SettingsPath, Encoding.UTF8.GetBytes(others), mode);
+            else
+                files.Remove(SettingsPath);
+            await ClusterDaemons.DisableWatchdogAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Removes the settings after a leave.</summary>
+    internal static void RemoveSettings()
+    {
+        if (!IsManaged)
+            return;
+        if (WithoutSettings(File.ReadAllText(SettingsPath)) is { Length: > 0 } others)
+            ClusterFiles.WriteAtomically(
+                SettingsPath,
+                Encoding.UTF8.GetBytes(others),
+                ClusterFiles.GetMode(SettingsPath)
+            );
+        else
+            File.Delete(SettingsPath);
+    }
+
+    /// <summary>
+    /// A file of settings with dcp's at its end. SBD and Pacemaker must have the same value of
+    /// SBD_SYNC_RESOURCE_STARTUP. If only SBD assumes it, a normal stop of Pacemaker looks like a crash, and the host
+    /// is reset.
+    /// </summary>
+    internal static string WithSettings(string before, int seconds)
+    {
+        var others = WithoutSettings(before);
+        StringBuilder text = new(others);
+        if (others.Length > 0 && !others.EndsWith('\n'))
+            text.Append('\n');
+        text.Append(BeginMarker).Append("SBD_PACEMAKER=yes\nSBD_STARTMODE=always\nSBD_DELAY_START=no\n");
+        text.Append("SBD_SYNC_RESOURCE_STARTUP=yes\n");
+        // SBD would use a shared disk, not only the watchdog.
+        if (others.Split('\n').Any(line => line.StartsWith("SBD_DEVICE=", StringComparison.Ordinal)))
+            text.Append("SBD_DEVICE=\n");
+        return text.Append(CultureInfo.InvariantCulture, $"SBD_WATCHDOG_DEV={Device}\nSBD_WATCHDOG_TIMEOUT={seconds}\n")
+            .Append(EndMarker)
+            .ToString();
+    }
+
+    /// <summary>The lines of the distribution and the administrator.</summary>
+    internal static string WithoutSettings(string text)
+    {
+        if (text.StartsWith(LegacyHeader, StringComparison.Ordinal))
+            return "";
+        var begin = text.IndexOf(BeginMarker, StringComparison.Ordinal);
+        if (begin < 0)
+            return text;
+        var end = text.IndexOf(EndMarker, begin, StringComparison.Ordinal);
+        return text[..begin] + (end < 0 ? "" : text[(end + EndMarker.Length)..]);
+    }
+
+    /// <summary>A join has set up the watchdog here. If an administrator has done so, it is left alone.</summary>
+    internal static bool IsManaged =>
+        File.Exists(SettingsPath)
+        && File.ReadAllText(SettingsPath) is var text
+        && WithoutSettings(text).Length < text.Length;
+}

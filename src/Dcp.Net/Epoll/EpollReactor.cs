@@ -1,0 +1,123 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Dcp.Net.Interop;
+
+namespace Dcp.Net.Epoll;
+
+/// <summary>An event loop on epoll, with sockets that do not block.</summary>
+internal sealed unsafe class EpollReactor : KernelReactor
+{
+    /// <summary>
+    /// Limit of bytes for one receive. All connections share this memory, because a delivery ends before the next
+    /// begins.
+    /// </summary>
+    internal const int BufferSize = 32 * 1024;
+
+    private readonly Poller _epoll = new();
+    private readonly SendBatch _batch = new();
+    private readonly SlotTable<IReadyHandler> _slots = new();
+    private List<EpollConnection> _deferred = new(64);
+    private List<EpollConnection> _processing = new(64);
+
+    internal EpollReactor(int index, TimeProvider clock)
+        : base(index, clock) { }
+
+    internal byte* Buffer { get; } = (byte*)NativeMemory.Alloc(BufferSize);
+
+    private protected override int OpenHandles => _slots.Count;
+
+    private protected override bool HasWork => _deferred.Count > 0;
+
+    internal override ValueTask<ConnectResult> OpenAsync(
+        EndPoint endPoint,
+        SocketSettings settings,
+        TimeSpan timeout
+    ) => EpollConnect.Start(this, endPoint, settings, timeout);
+
+    internal override Connection OpenDescriptor(int descriptor)
+    {
+        SocketDescriptor.SetBlocking(descriptor, false);
+        return new EpollConnection(this, descriptor, SocketDescriptor.GetFamily(descriptor));
+    }
+
+    /// <summary>
+    /// Reports the descriptor's events to the handler, until it is removed. After an error, the kernel has refused and
+    /// there will be no events, but the handler still has to be removed.
+    /// </summary>
+    internal SocketError Watch(int fd, uint events, IReadyHandler handler, out ulong token)
+    {
+        token = _slots.Add(handler);
+        return _epoll.Add(fd, events, token);
+    }
+
+    internal void Unwatch(int fd, ulong token)
+    {
+        _epoll.Remove(fd);
+        _slots.Remove(token);
+    }
+
+    /// <summary>
+    /// Calls <see cref="EpollConnection.Process"/> later, when no other code of the connection is running.
+    /// </summary>
+    internal void Defer(EpollConnection connection) => _deferred.Add(connection);
+
+    public override void Dispose()
+    {
+        _epoll.Dispose();
+        _batch.Dispose();
+        NativeMemory.Free(Buffer);
+        base.Dispose();
+    }
+
+    private protected override void Initialize()
+    {
+        if (_epoll.Add(WakeFd, Poller.Readable, 0) is not SocketError.Success and var error)
+            throw new SocketException((int)error);
+    }
+
+    private protected override void CompleteSends() => RunDeferred();
+
+    private protected override void Wait(long timeout)
+    {
+        // Rounded up, because a timer may be late, but a loop that wakes too early would spin until the timer is due.
+        var count = _epoll.Wait(timeout < 0 ? -1 : (int)Math.Min((timeout + 999_999) / 1_000_000, int.MaxValue));
+        SyscallCount = _epoll.WaitCount;
+        OnWoken();
+        for (var i = 0; i < count; i++)
+        {
+            var (events, userData) = _epoll.GetEvent(i);
+            if (userData == 0)
+                ClearWake();
+            else
+                _slots.Find(userData)?.OnReady(events);
+        }
+
+        RunDeferred();
+    }
+
+    private protected override void AbandonAll()
+    {
+        foreach (var handler in _slots.Snapshot())
+            handler.Abandon();
+    }
+
+    /// <summary>
+    /// Runs the deferred work. Work deferred meanwhile waits for the next call, so that a busy connection does not
+    /// delay the others.
+    /// </summary>
+    private void RunDeferred()
+    {
+        (_processing, _deferred) = (_deferred, _processing);
+        _batch.Send(_processing);
+        foreach (var connection in _processing)
+            connection.Process();
+        _processing.Clear();
+    }
+
+    private void ClearWake()
+    {
+        ulong count;
+        _ = Libc.Read(WakeFd, &count, sizeof(ulong));
+    }
+}

@@ -1,0 +1,23 @@
+using System.Net;
+using Dcp.Net.Interop;
+
+namespace Dcp.Net.Epoll;
+
+/// <summary>
+/// Non-blocking .NET sockets, for hosts where io_uring is not available (containers often forbid it).
+/// </summary>
+internal sealed class EpollTransport(EpollReactor[] reactors, Action<string>? log) : KernelTransport(reactors, log)
+{
+    public override string Name => "sockets";
+
+    internal static EpollTransport Start(int reactors, TimeProvider clock, Action<string>? log)
+    {
+        var started = Enumerable.Range(0, reactors).Select(index => new EpollReactor(index, clock)).ToArray();
+        foreach (var reactor in started)
+            reactor.Start();
+        return new EpollTransport(started, log);
+    }
+
+    public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
+        new EpollListener(this, SocketFactory.Listen(endPoint, settings), settings, onAccepted);
+}

@@ -1,0 +1,196 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Dcp.Net.Interop;
+
+/// <summary>
+/// A listening socket. The transport's first reactor accepts connections, and distributes them over all reactors in
+/// turn. The subclass decides how to accept; its members are called on that reactor.
+/// </summary>
+/// <typeparam name="T">The form of an accepted connection before it has a reactor.</typeparam>
+internal abstract class KernelListener<T> : Listener
+{
+    /// <summary>Time for which new connections stay in the backlog if there are no descriptors for them.</summary>
+    private static readonly TimeSpan AcceptBackoff = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// The shortest time between log lines. A listener at its limit opens and closes with every client that
+    /// disconnects.
+    /// </summary>
+    private static readonly TimeSpan MinLogInterval = TimeSpan.FromSeconds(10);
+
+    private readonly KernelTransport _transport;
+
+    /// <summary>
+    /// The Unix socket's file that has to be removed with the socket; null if the socket itself does that, because it
+    /// has created the file.
+    /// </summary>
+    private readonly string? _file;
+
+    private readonly Action<Connection> _onAccepted;
+    private readonly TaskCompletionSource _unbound = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private ReactorTimer? _pauseTimer;
+    private long? _lastLoggedAt;
+    private RoundRobinIndex _roundRobin;
+    private bool _isStarted;
+    private bool _keepsFile;
+
+    private protected KernelListener(
+        KernelTransport transport,
+        Socket socket,
+        ListenSettings settings,
+        Action<Connection> onAccepted
+    )
+    {
+        ClientCeiling = FileLimit.GetClientCeiling(settings.UsesReserve);
+        _transport = transport;
+        _onAccepted = onAccepted;
+        Socket = socket;
+        LocalEndPoint = socket.LocalEndPoint!;
+        _file = SocketFactory.GetOwnedFile(LocalEndPoint, settings);
+    }
+
+    public override EndPoint LocalEndPoint { get; }
+
+    public override int? Descriptor => IsUnbinding ? null : (int)Socket.SafeHandle.DangerousGetHandle();
+
+    private protected Socket Socket { get; }
+
+    private protected bool IsUnbinding { get; private set; }
+
+    /// <summary>The first descriptor that is not for clients.</summary>
+    private protected int ClientCeiling { get; }
+
+    public override void Start() =>
+        _transport
+            .KernelReactors[0]
+            .Post(() =>
+            {
+                if (_isStarted || IsUnbinding)
+                    return;
+                _isStarted = true;
+                StartAccepting();
+            });
+
+    public override ValueTask UnbindAsync()
+    {
+        _transport.KernelReactors[0].Post(Unbind);
+        return new(_unbound.Task);
+    }
+
+    public override ValueTask HandOffAsync()
+    {
+        _transport.KernelReactors[0].Post(() => _keepsFile = true);
+        return UnbindAsync();
+    }
+
+    /// <summary>Descriptors are scarce. The subclass stops accepting, and then calls <see cref="Pause"/>.</summary>
+    private protected bool IsLowOnDescriptors { get; private set; }
+
+    /// <summary>Starts to accept connections.</summary>
+    private protected abstract void StartAccepting();
+
+    /// <summary>
+    /// Stops accepting for now, then calls <see cref="Pause"/>. Connections that are being accepted may still be
+    /// distributed.
+    /// </summary>
+    private protected abstract void SuspendAccepting();
+
+    /// <summary>Permanently stops accepting, then calls <see cref="CompleteUnbind"/>.</summary>
+    private protected abstract void StopAccepting();
+
+    private protected abstract Connection CreateConnection(KernelReactor reactor, T acceptedSocket);
+
+    private protected void Dispatch(T acceptedSocket, int descriptor)
+    {
+        var reactors = _transport.KernelReactors;
+        var target = reactors[_roundRobin.Next(reactors.Length)];
+        if (target.IsCurrent)
+            StartConnection(target, acceptedSocket);
+        else
+            target.Post(() => StartConnection(target, acceptedSocket));
+        if (descriptor < ClientCeiling || IsLowOnDescriptors || IsUnbinding)
+            return;
+        IsLowOnDescriptors = true;
+        SuspendAccepting();
+    }
+
+    /// <summary>
+    /// Tries again later, because accepting has failed or descriptors are scarce. Logs this from time to time.
+    /// </summary>
+    private protected void Pause(SocketError error)
+    {
+        var clock = _transport.KernelReactors[0].Clock;
+        if (_lastLoggedAt is null || clock.GetElapsedTime(_lastLoggedAt.Value) > MinLogInterval)
+        {
+            _lastLoggedAt = clock.GetTimestamp();
+            var reason =
+                error == SocketError.TooManyOpenSockets
+                    ? $"has stopped: close to the limit of {FileLimit.GetCurrent()} open files, "
+                        + "and the rest are reserved for server connections; new clients wait until others disconnect"
+                    : $"failed: {error}; retrying every {AcceptBackoff.TotalMilliseconds:0} ms";
+            _transport.Log?.Invoke($"accepting on {LocalEndPoint} {reason}");
+        }
+
+        _pauseTimer = _transport.KernelReactors[0].Schedule(AcceptBackoff, Resume);
+    }
+
+    private protected void Unbind()
+    {
+        if (IsUnbinding)
+            return;
+        IsUnbinding = true;
+        _pauseTimer?.Cancel();
+        StopAccepting();
+    }
+
+    /// <summary>Disposing the socket also removes a Unix socket's file.</summary>
+    private protected void CompleteUnbind()
+    {
+        if (_keepsFile)
+        {
+            _ = Libc.Close(SocketFactory.DetachHandle(Socket));
+        }
+        else
+        {
+            Socket.Dispose();
+            DeleteFile();
+        }
+
+        _unbound.SetResult();
+    }
+
+    /// <summary>Removes the file, if possible: its directory may be gone, or write permission may be missing.</summary>
+    private void DeleteFile()
+    {
+        if (_file is null)
+            return;
+        try
+        {
+            File.Delete(_file);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            _transport.Log?.Invoke($"could not remove the Unix socket file: {exception.Message}");
+        }
+    }
+
+    private void Resume()
+    {
+        if (!FileLimit.HasFreeBelow(ClientCeiling))
+        {
+            Pause(SocketError.TooManyOpenSockets);
+            return;
+        }
+
+        IsLowOnDescriptors = false;
+        StartAccepting();
+    }
+
+    private void StartConnection(KernelReactor reactor, T acceptedSocket)
+    {
+        var connection = CreateConnection(reactor, acceptedSocket);
+        connection.EnsureReceiving();
+        connection.RunGuarded(_onAccepted);
+    }
+}

@@ -1,0 +1,179 @@
+namespace Dcp.Net.Interop;
+
+/// <summary>
+/// A reactor with a thread of its own, which sleeps in the kernel. A turn runs what is due (posted work, timers), sends
+/// the queued output, and then waits for events and handles them. The subclass implements the waiting.
+/// </summary>
+internal abstract unsafe class KernelReactor : Reactor, IDisposable
+{
+    /// <summary>Nanoseconds between two checks for open handles while stopping.</summary>
+    private const long StopPollNanoseconds = 10_000_000;
+
+    /// <summary>Limit for the time that a stopping reactor waits for pending operations.</summary>
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly double _nanosecondsPerTick;
+    private QueuedSend[] _sends = new QueuedSend[64];
+    private int _sendCount;
+    private int _sleeping;
+    private TaskCompletionSource? _drained;
+    private long _drainDeadline;
+    private bool _stopRequested;
+
+    private protected KernelReactor(int index, TimeProvider clock)
+        : base(index, clock)
+    {
+        WakeFd = Libc.EventFd(0, Libc.EventFdCloseOnExec);
+        _nanosecondsPerTick = 1e9 / clock.TimestampFrequency;
+    }
+
+    internal bool IsStopping => _drained is not null;
+
+    /// <summary>An eventfd that becomes readable when a sleeping loop has to check for posted work.</summary>
+    private protected int WakeFd { get; }
+
+    /// <summary>The number of open connections, listeners and connection attempts.</summary>
+    private protected abstract int OpenHandles { get; }
+
+    internal void Start() => new Thread(Run) { Name = $"dcp-reactor-{Index}", IsBackground = true }.Start();
+
+    /// <summary>Aborts everything on this reactor. Completes when it is gone. Any thread.</summary>
+    internal Task DrainAsync()
+    {
+        TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(() =>
+        {
+            _drained = drained;
+            _drainDeadline = Clock.GetTimestamp() + ToTicks(DrainTimeout);
+        });
+        return drained.Task;
+    }
+
+    /// <summary>Ends the thread. Any thread, after <see cref="DrainAsync"/>.</summary>
+    internal Task StopAsync()
+    {
+        Post(() => _stopRequested = true);
+        return _ended.Task;
+    }
+
+    internal void AddConnectionCount(int delta) => ConnectionCount += delta;
+
+    internal override void QueueSend(Connection connection)
+    {
+        if (_sendCount == _sends.Length)
+            Array.Resize(ref _sends, _sendCount * 2);
+        _sends[_sendCount++] = new QueuedSend(connection);
+    }
+
+    public virtual void Dispose() => _ = Libc.Close(WakeFd);
+
+    /// <summary>Called first on the reactor's thread.</summary>
+    private protected abstract void Initialize();
+
+    /// <summary>
+    /// Waits for events, at most <paramref name="timeout"/> nanoseconds (0: not at all, negative: without limit), and
+    /// calls <see cref="OnWoken"/>, then the events' handlers.
+    /// </summary>
+    private protected abstract void Wait(long timeout);
+
+    /// <summary>Reports the results of this turn's sends, if they are known at once.</summary>
+    private protected virtual void CompleteSends() { }
+
+    /// <summary>There is work that no event will report.</summary>
+    private protected virtual bool HasWork => false;
+
+    /// <summary>Ends everything that is open.</summary>
+    private protected abstract void AbandonAll();
+
+    /// <summary>The wait is over.</summary>
+    private protected void OnWoken()
+    {
+        _sleeping = 0;
+        TurnCount++;
+        UpdateNow();
+    }
+
+    private protected override void Wake()
+    {
+        // Paired with the fence in Turn: either the loop sees the posted work, or this thread sees that it sleeps.
+        Interlocked.MemoryBarrier();
+        if (IsCurrent || _sleeping == 0 || Interlocked.Exchange(ref _sleeping, 0) == 0)
+            return;
+        ulong increment = 1;
+        _ = Libc.Write(WakeFd, &increment, sizeof(ulong));
+    }
+
+    private void Run()
+    {
+        try
+        {
+            using (Enter())
+            {
+                Initialize();
+                while (!_stopRequested || HasPosted || (OpenHandles > 0 && Now < _drainDeadline))
+                    RunTurn();
+            }
+        }
+        catch (Exception e)
+        {
+            // Errors of connections are values, so an exception here is a bug, and continuing would hide it.
+            Environment.FailFast($"dcp-reactor-{Index} failed: {e.Message}", e);
+        }
+
+        _ended.SetResult();
+    }
+
+    private void RunTurn()
+    {
+        RunPosted();
+        RunTimers();
+        if (IsStopping)
+            Drain();
+        FlushSends();
+        CompleteSends();
+
+        _sleeping = 1;
+        Interlocked.MemoryBarrier();
+        Wait(HasPosted || HasReady || HasWork || _sendCount > 0 ? 0 : GetTimeUntilNextTimer());
+        RunReady();
+    }
+
+    private void FlushSends()
+    {
+        // The list may grow meanwhile, by connections that are below others.
+        for (var i = 0; i < _sendCount; i++)
+        {
+            _sends[i].Connection.SendQueued();
+            _sends[i] = default;
+        }
+
+        _sendCount = 0;
+    }
+
+    /// <summary>
+    /// Nanoseconds since the beginning of this turn. So a timer may be late by as long as the turn took, which saves
+    /// a clock read.
+    /// </summary>
+    private long GetTimeUntilNextTimer()
+    {
+        if (IsStopping)
+            return StopPollNanoseconds;
+        var due = NextTimerAt;
+        if (due == long.MaxValue)
+            return -1;
+        return (long)Math.Min(Math.Max(0, due - Now) * _nanosecondsPerTick, long.MaxValue / 2);
+    }
+
+    private void Drain()
+    {
+        AbandonAll();
+        if (OpenHandles == 0 || Now >= _drainDeadline)
+            _drained!.TrySetResult();
+    }
+
+    /// <summary>
+    /// A struct avoids the type check for storing a reference in an array of a class that others derive from.
+    /// </summary>
+    private readonly record struct QueuedSend(Connection Connection);
+}

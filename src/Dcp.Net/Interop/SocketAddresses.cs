@@ -1,0 +1,48 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Dcp.Net.Interop;
+
+/// <summary>
+/// Queries the kernel for the addresses and processes at the ends of a socket. Null if the socket is closed or the peer
+/// has no name.
+/// </summary>
+internal static unsafe class SocketAddresses
+{
+    private const int MaxLength = 128;
+
+    internal static EndPoint? GetRemote(int fd, AddressFamily family)
+    {
+        var bytes = stackalloc byte[MaxLength];
+        uint length = MaxLength;
+        return fd >= 0 && Libc.GetPeerName(fd, bytes, &length) == 0 ? Parse(bytes, length, family) : null;
+    }
+
+    internal static EndPoint? GetLocal(int fd, AddressFamily family)
+    {
+        var bytes = stackalloc byte[MaxLength];
+        uint length = MaxLength;
+        return fd >= 0 && Libc.GetSocketName(fd, bytes, &length) == 0 ? Parse(bytes, length, family) : null;
+    }
+
+    internal static Libc.Credentials? GetPeerCredentials(int fd)
+    {
+        Libc.Credentials credentials;
+        var length = (uint)sizeof(Libc.Credentials);
+        return fd >= 0 && Libc.GetSocketOption(fd, Libc.SolSocket, Libc.SoPeerCredentials, &credentials, &length) == 0
+            ? credentials
+            : null;
+    }
+
+    private static EndPoint Parse(byte* bytes, uint length, AddressFamily family)
+    {
+        // Each login has one of these: the family, then the port and the address in network order.
+        if (family == AddressFamily.InterNetwork)
+            return new IPEndPoint(new IPAddress(new ReadOnlySpan<byte>(bytes + 4, 4)), (bytes[2] << 8) | bytes[3]);
+        SocketAddress address = new(family, (int)length);
+        new ReadOnlySpan<byte>(bytes, (int)length).CopyTo(address.Buffer.Span);
+        EndPoint kind =
+            family == AddressFamily.Unix ? new UnixDomainSocketEndPoint("\0") : new IPEndPoint(IPAddress.Any, 0);
+        return kind.Create(address);
+    }
+}

@@ -1,0 +1,48 @@
+using System.Net.Sockets;
+
+namespace Dcp.Net.Interop;
+
+/// <summary>Reads and changes settings of a socket by its descriptor.</summary>
+internal static unsafe class SocketDescriptor
+{
+    private const int GetFlags = 3;
+    private const int SetFlags = 4;
+    private const int NonBlocking = 0x800;
+    private const int SoDomain = 39;
+    private const int DomainUnix = 1;
+    private const int DomainIp6 = 10;
+
+    /// <summary>
+    /// Changes the blocking mode. It belongs to the socket, so the change applies to every process that has it.
+    /// </summary>
+    internal static void SetBlocking(int descriptor, bool blocking)
+    {
+        var flags = Libc.Fcntl(descriptor, GetFlags, 0);
+        var newFlags = blocking ? flags & ~NonBlocking : flags | NonBlocking;
+        if (newFlags != flags)
+            _ = Libc.Fcntl(descriptor, SetFlags, newFlags);
+    }
+
+    /// <summary>
+    /// Makes closing send a reset, so that the peer does not mistake an aborted stream for one that has ended.
+    /// </summary>
+    internal static void ResetOnClose(int descriptor)
+    {
+        Libc.LingerOption linger = new() { On = 1 };
+        _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, Libc.SoLinger, &linger, (uint)sizeof(Libc.LingerOption));
+    }
+
+    internal static AddressFamily GetFamily(int descriptor)
+    {
+        int domain;
+        uint length = sizeof(int);
+        if (Libc.GetSocketOption(descriptor, Libc.SolSocket, SoDomain, &domain, &length) != 0)
+            return AddressFamily.Unspecified;
+        return domain switch
+        {
+            DomainUnix => AddressFamily.Unix,
+            DomainIp6 => AddressFamily.InterNetworkV6,
+            _ => AddressFamily.InterNetwork,
+        };
+    }
+}

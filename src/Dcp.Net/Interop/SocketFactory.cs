@@ -1,0 +1,204 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Dcp.Net.Interop;
+
+/// <summary>Creates the kernel's sockets with their options, for all transports that use them.</summary>
+internal static class SocketFactory
+{
+    private const int SoReusePort = 15;
+    private const int SolTcp = 6;
+    private const int TcpDeferAccept = 9;
+    private const int TcpUserTimeout = 18;
+
+    /// <summary>
+    /// Creates a listening socket. On Linux, accepted sockets inherit its options. The file of a Unix socket without a
+    /// listening process is replaced.
+    /// </summary>
+    /// <exception cref="SocketException">The address is in use, does not belong to this host, or is not
+    /// allowed.</exception>
+    internal static Socket Listen(EndPoint endPoint, ListenSettings settings)
+    {
+        if (settings.Descriptor is { } descriptor)
+            return Adopt(descriptor, settings);
+        var socket = Create(endPoint, settings.Sockets);
+        try
+        {
+            if (settings.ReusePort && IsTcp(socket))
+                SetOption(socket, Libc.SolSocket, SoReusePort, 1);
+            if (settings.DeferAccept && IsTcp(socket))
+                SetOption(socket, SolTcp, TcpDeferAccept, 1);
+            Bind(socket, endPoint);
+            if (
+                settings.UnixGroup is { } group
+                && GetUnixPath(endPoint) is { } file
+                && Libc.ChangeOwner(file, uint.MaxValue, group) != 0
+            )
+                throw new SocketException((int)SocketError.AccessDenied);
+            if (settings.UnixMode is { } mode && GetUnixPath(endPoint) is { } path && !OperatingSystem.IsWindows())
+                File.SetUnixFileMode(path, mode);
+            socket.Listen(settings.Backlog);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <exception cref="SocketException">No descriptor is left, or the system refuses the address's family or an
+    /// option.</exception>
+    internal static Socket Create(EndPoint endPoint, SocketSettings settings)
+    {
+        var protocol = endPoint.AddressFamily == AddressFamily.Unix ? ProtocolType.Unspecified : ProtocolType.Tcp;
+        Socket socket = new(endPoint.AddressFamily, SocketType.Stream, protocol);
+        try
+        {
+            ApplySettings(socket, settings);
+            return socket;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Uses a socket that another process has opened. The file of a Unix socket still belongs to that process.
+    /// </summary>
+    private static Socket Adopt(int descriptor, ListenSettings settings)
+    {
+        Socket socket = new(new SafeSocketHandle(descriptor, ownsHandle: true));
+        ApplySettings(socket, settings.Sockets);
+        socket.Listen(settings.Backlog);
+        return socket;
+    }
+
+    /// <summary>The file that belongs to the listener of such a socket.</summary>
+    internal static string? GetOwnedFile(EndPoint endPoint, ListenSettings settings) =>
+        settings is { Descriptor: not null, OwnsFile: true } ? GetUnixPath(endPoint) : null;
+
+    /// <summary>Takes the descriptor out of the socket, which cannot be used afterwards.</summary>
+    internal static int DetachHandle(Socket socket)
+    {
+        var fd = (int)socket.SafeHandle.DangerousGetHandle();
+        socket.SafeHandle.SetHandleAsInvalid();
+#pragma warning disable CA1816 // Its finalizer would shut down any later file with the same descriptor.
+        GC.SuppressFinalize(socket);
+#pragma warning restore CA1816
+        return fd;
+    }
+
+    private static void ApplySettings(Socket socket, SocketSettings settings)
+    {
+        if (!IsTcp(socket))
+            return;
+        socket.NoDelay = true;
+        if (settings.KeepAlive)
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            SetIfConfigured(SocketOptionName.TcpKeepAliveRetryCount, settings.KeepAliveCount);
+            SetIfConfigured(SocketOptionName.TcpKeepAliveTime, (int)settings.KeepAliveIdle.TotalSeconds);
+            SetIfConfigured(SocketOptionName.TcpKeepAliveInterval, (int)settings.KeepAliveInterval.TotalSeconds);
+        }
+
+        if (settings.UserTimeout > TimeSpan.Zero)
+            SetOption(socket, SolTcp, TcpUserTimeout, (int)settings.UserTimeout.TotalMilliseconds);
+        if (settings.BufferSize > 0)
+            socket.SendBufferSize = socket.ReceiveBufferSize = settings.BufferSize;
+
+        void SetIfConfigured(SocketOptionName name, int value)
+        {
+            if (value > 0)
+                socket.SetSocketOption(SocketOptionLevel.Tcp, name, value);
+        }
+    }
+
+    private static void SetOption(Socket socket, int level, int name, int value)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(int)];
+        BitConverter.TryWriteBytes(bytes, value);
+        socket.SetRawSocketOption(level, name, bytes);
+    }
+
+    private static void Bind(Socket socket, EndPoint endPoint)
+    {
+        try
+        {
+            socket.Bind(endPoint);
+        }
+        catch (SocketException e)
+            when (e.SocketErrorCode == SocketError.AddressAlreadyInUse
+                && GetUnixPath(endPoint) is { } path
+                && IsStale(endPoint)
+                && IsSocket(path)
+            )
+        {
+            DeleteStale(path);
+            socket.Bind(endPoint);
+        }
+    }
+
+    /// <exception cref="SocketException">The file belongs to another user.</exception>
+    private static void DeleteStale(string path)
+    {
+        try
+        {
+            File.Delete(path);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw new SocketException((int)SocketError.AccessDenied);
+        }
+    }
+
+    private static bool IsStale(EndPoint endPoint)
+    {
+        using var probe = Create(endPoint, SocketSettings.Default);
+        // If the listener accepts no one, because its process is frozen, connecting would wait for it.
+        probe.Blocking = false;
+        try
+        {
+            probe.Connect(endPoint);
+            return false;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode == SocketError.ConnectionRefused;
+        }
+    }
+
+    /// <summary>
+    /// Checks whether a file is a socket. Only a socket cannot be opened because of a missing device, while connecting
+    /// fails for any other file too.
+    /// </summary>
+    private static bool IsSocket(string path)
+    {
+        try
+        {
+            // For reading and writing, so that a pipe does not wait for its other end.
+            File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite).Dispose();
+            return false;
+        }
+        catch (IOException e)
+        {
+            return e.HResult == Errno.NoDevice;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The file of a Unix socket; null for an abstract one, which has none.</summary>
+    private static string? GetUnixPath(EndPoint endPoint) =>
+        endPoint is UnixDomainSocketEndPoint unix
+        && unix.ToString() is { Length: > 0 } path
+        && path[0] is not ('\0' or '@')
+            ? path
+            : null;
+
+    private static bool IsTcp(Socket socket) => socket.AddressFamily != AddressFamily.Unix;
+}

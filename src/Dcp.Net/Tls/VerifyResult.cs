@@ -1,0 +1,12 @@
+namespace Dcp.Net.Tls;
+
+/// <summary>The result of <see cref="CertificateVerifier"/>.</summary>
+/// <param name="Code">OpenSSL's number for the error, which decides the alert for the other end.</param>
+internal sealed record VerifyResult(TlsFailure Failure, string? Message, int Code)
+{
+    internal const int Expired = 10;
+    internal const int UnknownIssuer = 20;
+    internal const int WrongName = 62;
+
+    internal static VerifyResult Valid { get; } = new(TlsFailure.None, null, 0);
+}

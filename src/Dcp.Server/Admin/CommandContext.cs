@@ -1,0 +1,73 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Wire;
+
+namespace Dcp.Server.Admin;
+
+/// <summary>
+/// A running command, with the objects that it may use and its way to answer, wherever it came from. On
+/// <see cref="Reactor"/>.
+/// </summary>
+internal abstract class CommandContext(IPoolerControl control, ParsedCommand text)
+{
+    private protected static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    internal SessionHost Host => control.Host;
+
+    internal IPoolerControl Control => control;
+
+    internal abstract Reactor Reactor { get; }
+
+    /// <summary>The second word, or empty.</summary>
+    internal string Argument => text.Argument;
+
+    /// <summary>The time behind it, as it was written; null: there is none.</summary>
+    internal string? Time => text.Time;
+
+    /// <summary>Reports success.</summary>
+    internal abstract void Complete(string tag);
+
+    /// <summary>Reports an error.</summary>
+    internal abstract void Error(string message, string sqlState = SqlState.ProtocolViolation, string? detail = null);
+
+    /// <summary>
+    /// Waits until <paramref name="isDone"/> returns true, calling it repeatedly. False if the wait ended in another
+    /// way; the client then already has its answer.
+    /// </summary>
+    /// <param name="onCanceled">Undoes the beginning of the command if its sender cancels it.</param>
+    internal abstract ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null);
+
+    /// <summary>Logs the administrator who has changed the process.</summary>
+    internal void Log(string command) =>
+        Host.Log.Note(Argument.Length == 0 ? $"{command} command issued" : $"{command} '{Argument}' command issued");
+
+    /// <summary>
+    /// The pools of the database in the argument, or all pools without one. Null after an error was sent.
+    /// </summary>
+    /// <inheritdoc cref="FindDatabase"/>
+    internal IEnumerable<Pool>? FindPools(string verb) =>
+        Argument.Length == 0 ? Host.Pools.All : FindDatabase(verb)?.AllPools;
+
+    /// <summary>
+    /// The database in the argument, created from the fallback entry if necessary. Null after an error was sent.
+    /// </summary>
+    /// <param name="verb">The verb in the message <c>cannot VERB admin db</c>.</param>
+    /// <param name="mustExist">Only accept a database that already exists.</param>
+    internal Database? FindDatabase(string verb, bool mustExist = false)
+    {
+        if (Argument == DcpConfig.ConsoleDatabase)
+        {
+            Error($"cannot {verb} admin db: {Argument}");
+            return null;
+        }
+
+        var database = mustExist
+            ? Host.Registry.Databases.FirstOrDefault(found => found.Name == Argument)
+            : Host.Registry.Find(Argument);
+        if (database is null)
+            Error($"no such database: {Argument}");
+        return database;
+    }
+}

@@ -1,0 +1,50 @@
+using Dcp.Server.Admin.Shows;
+using Dcp.Wire;
+
+namespace Dcp.Server.Admin.Commands;
+
+/// <summary>
+/// <c>… CLUSTER</c>: runs a command on all nodes. Every node reports its result, and a failure on one node is an error.
+/// </summary>
+internal static class ClusterBroadcast
+{
+    private static readonly IReadOnlyList<FieldDescription> s_columns = ColumnList.Parse("node", "answer");
+
+    internal static async Task RunAsync(ConsoleContext call, NodeCommand command)
+    {
+        if (call.Control.Cluster is not { } cluster)
+        {
+            call.Error("the configuration has no [cluster] section");
+            return;
+        }
+
+        call.Log($"{command.Name} CLUSTER");
+        var text = string.Concat(command.Name, Quote(call.Argument), Quote(call.Time ?? ""));
+        var running = cluster.RunAsync(text);
+        if (!await call.WaitUntilAsync(() => running.IsCompleted))
+            return;
+        var results = await running;
+        var failed = results.Where(result => !result.Ok).ToList();
+        if (failed.Count == 0)
+        {
+            call.Complete(
+                s_columns,
+                results.Select(result => new string?[] { result.Node, result.Text }),
+                command.Name
+            );
+            return;
+        }
+
+        call.Error(
+            $"{command.Name} failed on {failed.Count} of {results.Count} nodes: "
+                + string.Join("; ", failed.Select(FormatResult)),
+            SqlState.SystemError,
+            string.Join("; ", results.Select(FormatResult))
+        );
+    }
+
+    private static string Quote(string word) =>
+        word.Length == 0 ? "" : $" \"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
+    private static string FormatResult(NodeResult result) => $"{result.Node}: {result.Text}";
+}

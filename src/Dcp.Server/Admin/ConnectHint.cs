@@ -1,0 +1,40 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Admin;
+
+/// <summary>The psql command that connects a user of this host to a database through dcp.</summary>
+internal static class ConnectHint
+{
+    /// <summary>Null if there is no database, or no address for clients.</summary>
+    /// <param name="listening">The addresses that dcp listens on now, in the order of the file.</param>
+    internal static string? FormatCommand(DcpConfig config, IReadOnlyList<EndPoint> listening)
+    {
+        var database = config.Databases.Values.OrderBy(entry => entry.At.Line).FirstOrDefault()?.Name;
+        if ((database is null && config.Fallback is null) || ChooseHost(config, listening) is not { } host)
+            return null;
+        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {ShellQuote(database ?? "DATABASE")}";
+    }
+
+    private static string? ChooseHost(DcpConfig config, IReadOnlyList<EndPoint> listening)
+    {
+        foreach (var endPoint in listening)
+        {
+            if (endPoint is IPEndPoint { Address: var address })
+                return address.Equals(IPAddress.Any) ? "127.0.0.1"
+                    : address.Equals(IPAddress.IPv6Any) ? "localhost"
+                    : address.ToString();
+        }
+
+        return listening.Any(endPoint => endPoint is UnixDomainSocketEndPoint)
+            ? ShellQuote(Path.GetFullPath(config.Pooler.UnixSocketDir))
+            : null;
+    }
+
+    /// <summary>Quotes a text so that a shell reads it as one word.</summary>
+    private static string ShellQuote(string text) =>
+        text.All(c => char.IsAsciiLetterOrDigit(c) || "_-./@:".Contains(c))
+            ? text
+            : $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+}

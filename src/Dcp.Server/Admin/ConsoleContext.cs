@@ -1,0 +1,106 @@
+using Dcp.Net;
+using Dcp.Server.Session;
+using Dcp.Wire;
+
+namespace Dcp.Server.Admin;
+
+/// <summary>A command from a client of the console.</summary>
+/// <param name="query">The original text of the command.</param>
+internal sealed class ConsoleContext(
+    ClientSession session,
+    IPoolerControl control,
+    ConsoleStats stats,
+    bool isAdmin,
+    ParsedCommand text,
+    string query
+) : CommandContext(control, text)
+{
+    private const int MaxEchoLength = 1000;
+
+    private readonly ParsedCommand _text = text;
+
+    internal ClientSession Session => session;
+
+    internal override Reactor Reactor => session.Reactor;
+
+    internal ConsoleStats Stats => stats;
+
+    /// <summary>The client may run every command. Otherwise it has read-only access.</summary>
+    internal bool IsAdmin => isAdmin;
+
+    /// <summary>The value of a SET.</summary>
+    internal string Value => _text.Value ?? "";
+
+    internal override void Complete(string tag)
+    {
+        BackendMessages.WriteCommandComplete(session.Connection, tag);
+        SendReadyForQuery();
+    }
+
+    internal void Complete(IReadOnlyList<FieldDescription> columns, IEnumerable<string?[]> rows, string tag = "SHOW")
+    {
+        BackendMessages.WriteRowDescription(session.Connection, [.. columns]);
+        foreach (var row in rows)
+            BackendMessages.WriteDataRow(session.Connection, row);
+        Complete(tag);
+    }
+
+    /// <summary>Reports an error. The session continues.</summary>
+    internal override void Error(string message, string sqlState = SqlState.ProtocolViolation, string? detail = null)
+    {
+        BackendMessages.WriteErrorResponse(session.Connection, ErrorFields.Create("ERROR", sqlState, message, detail));
+        Host.Log.ClientError(session.LogName, message);
+        SendReadyForQuery();
+    }
+
+    internal void SyntaxError() =>
+        Error($"invalid command '{(query.Length <= MaxEchoLength ? query : query[..MaxEchoLength])}', use SHOW HELP;");
+
+    internal void Notice(string message, string? detail = null) =>
+        BackendMessages.WriteNoticeResponse(
+            session.Connection,
+            ErrorFields.Create("NOTICE", SqlState.SuccessfulCompletion, message, detail)
+        );
+
+    /// <summary>
+    /// False also if the client has disconnected, or has cancelled the command. It has then received an error, after
+    /// the call of <paramref name="onCanceled"/>.
+    /// </summary>
+    internal override async ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null)
+    {
+        var stop = false;
+        session.CancelCallback = () =>
+        {
+            stop = true;
+            session.Signal.Set();
+        };
+        try
+        {
+            while (!isDone())
+            {
+                var timer = session.Reactor.Schedule(PollInterval, session.Signal.Set);
+                var alive = await session.WaitForEventAsync();
+                timer.Cancel();
+                if (!alive)
+                    return false;
+                if (!stop)
+                    continue;
+                onCanceled?.Invoke();
+                Error("canceling statement due to user request", SqlState.QueryCanceled);
+                return false;
+            }
+
+            return true;
+        }
+        finally
+        {
+            session.CancelCallback = null;
+        }
+    }
+
+    private void SendReadyForQuery()
+    {
+        BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
+        session.Connection.Flush();
+    }
+}

@@ -1,0 +1,34 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Admin;
+
+/// <summary>A statement that has caused state probes or resets, with its reason.</summary>
+/// <param name="Reason">The rest of a sentence about the statement: "calls f, which runs LISTEN".</param>
+internal sealed record StateCauseRow(
+    string Database,
+    string User,
+    long Probes,
+    long Resets,
+    string Statement,
+    string Reason
+)
+{
+    /// <summary>The statements of all databases, the most expensive first. Any thread.</summary>
+    internal static IEnumerable<StateCauseRow> ReadAll(DatabaseRegistry catalog) =>
+        from database in catalog.Databases
+        from cost in database.StateCosts.All
+        select From(database, cost) into line
+        orderby line.Probes + line.Resets descending, line.Database, line.User, line.Statement
+        select line;
+
+    private static StateCauseRow From(Database database, StateCost cost) =>
+        new(
+            database.Name,
+            cost.User,
+            cost.Probes,
+            cost.Resets,
+            cost.Cause.Statement.Text,
+            Printable.Sanitize(cost.Cause.Reason)
+        );
+}

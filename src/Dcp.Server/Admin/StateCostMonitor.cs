@@ -1,0 +1,139 @@
+using Dcp.Server.Diagnostics;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Admin;
+
+/// <summary>
+/// Reports a problem while a large share of a busy pool's transactions cause a state probe or a reset. One thread.
+/// </summary>
+internal sealed class StateCostMonitor(IPoolerControl control)
+{
+    /// <summary>
+    /// A problem begins when a pool is expensive in two periods in a row. A migration or the first load of the
+    /// schema is usually over by then.
+    /// </summary>
+    internal static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
+
+    /// <summary>A busy pool has at least this many transactions in a period.</summary>
+    private const int MinTransactions = 100;
+
+    private const double CostThreshold = 0.25;
+
+    private const string LocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
+    private const string HarmlessAdvice = "If a function leaves no session state, add it to harmless_functions.";
+
+    private readonly Dictionary<Pool, Tracker> _trackers = [];
+    private long? _checkedAt;
+
+    /// <summary>Checks all pools once in each period. Called a few times a second.</summary>
+    internal void OnHeartbeat()
+    {
+        var clock = control.Host.Reactors[0].Clock;
+        _checkedAt ??= clock.GetTimestamp();
+        if (clock.GetElapsedTime(_checkedAt.Value) < Period)
+            return;
+        _checkedAt = clock.GetTimestamp();
+        foreach (var (pool, tracker) in _trackers)
+        {
+            if (pool.IsRemoved && _trackers.Remove(pool))
+                End(pool, tracker);
+        }
+
+        var pools = control.Host.Pools.All;
+        for (var i = 0; i < pools.Count; i++)
+            Check(pools[i]);
+    }
+
+    private void Check(Pool pool)
+    {
+        var now = CostTotals.From(pool);
+        if (!_trackers.TryGetValue(pool, out var tracker))
+            _trackers[pool] = tracker = new Tracker();
+        var transactions = now.Transactions - tracker.Previous.Transactions;
+
+        // One transaction often causes both, so the sum would count it twice.
+        var costly = Math.Max(now.Probes - tracker.Previous.Probes, now.Resets - tracker.Previous.Resets);
+        tracker.Previous = now;
+
+        // A problem ends at half the limits, so that a pool near them does not fill the log.
+        var scale = tracker.IsReported ? 0.5 : 1;
+        if (transactions < MinTransactions * scale || costly < transactions * CostThreshold * scale)
+        {
+            End(pool, tracker);
+            return;
+        }
+
+        var before = tracker.Costs;
+        tracker.Costs = pool
+            .Database.StateCosts.All.Where(cost => cost.User == pool.User.Name)
+            .ToDictionary(cost => cost, cost => cost.Probes + cost.Resets);
+        if (before is null)
+            return;
+
+        var top = tracker
+            .Costs.Select(cost => (cost.Key.Cause, Growth: cost.Value - before.GetValueOrDefault(cost.Key)))
+            .Where(cost => cost.Growth > 0)
+            .OrderByDescending(cost => cost.Growth)
+            .Select(cost => cost.Cause)
+            .FirstOrDefault();
+        Report(pool, tracker, Math.Min(100, costly * 100 / transactions), top);
+    }
+
+    private void Report(Pool pool, Tracker tracker, long percent, StateCause? top)
+    {
+        var log = control.Host.Log;
+        var text = Printable.Sanitize(
+            $"{pool.Name()}: session state is expensive: {percent} % of transactions cause a state query or a reset."
+                + (top is null ? "" : Explain(top))
+        );
+        var advice = GetAdvice(top);
+        if (log.Problems.Add(ProblemKind.State, pool.Name(), text, tracker.IsReported ? 0 : 1, advice))
+            log.Warn($"{text} {advice}");
+        tracker.IsReported = true;
+    }
+
+    private void End(Pool pool, Tracker tracker)
+    {
+        if (tracker.IsReported && control.Host.Log.Problems.Resolve(ProblemKind.State, pool.Name()))
+            control.Host.Log.Note(Printable.Sanitize($"{pool.Name()}: session state is no longer expensive"));
+        tracker.IsReported = false;
+        tracker.Costs = null;
+    }
+
+    private static string Explain(StateCause top) =>
+        $" The top statement, {Finding.Quote(top.Statement.Text)}, {top.Reason}.";
+
+    /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
+    private static string GetAdvice(StateCause? top) =>
+        $" {top?.Reason}".Contains(" sets ", StringComparison.Ordinal) ? LocalAdvice
+        : $"{top?.Reason}".Contains("calls ", StringComparison.Ordinal) ? HarmlessAdvice
+        : $"{LocalAdvice} {HarmlessAdvice}";
+
+    private readonly record struct CostTotals(long Transactions, long Probes, long Resets)
+    {
+        /// <summary>Unlike <see cref="Counters.Sum"/>, this creates no histograms for each pool.</summary>
+        internal static CostTotals From(Pool pool)
+        {
+            CostTotals sum = default;
+            foreach (var counters in pool.CountersByReactor)
+                sum = new CostTotals(
+                    sum.Transactions + Volatile.Read(ref counters.Transactions),
+                    sum.Probes + Volatile.Read(ref counters.StateProbes),
+                    sum.Resets + Volatile.Read(ref counters.Resets)
+                );
+            return sum;
+        }
+    }
+
+    private sealed class Tracker
+    {
+        internal CostTotals Previous { get; set; }
+
+        /// <summary>Each statement's total after the last period; null if that period was not expensive.</summary>
+        internal Dictionary<StateCost, long>? Costs { get; set; }
+
+        internal bool IsReported { get; set; }
+    }
+}

@@ -1,0 +1,276 @@
+using Dcp.Server.Cluster.Protocol;
+
+namespace Dcp.Server.Cluster.SharedLimits;
+
+/// <summary>
+/// Distributes connection budgets among all nodes, so that the sum never exceeds the total: docs/decisions/004. Every
+/// node may always use its guaranteed part, and more only if every other member has recorded that. No clock, no IO, one
+/// thread: it receives events, and returns messages and limits.
+/// </summary>
+/// <param name="nodes">The number of nodes in the cluster, present or not.</param>
+/// <param name="send">Sends a message to all members, including this one.</param>
+internal sealed partial class BudgetLedger(int nodes, Action<GroupMessage> send)
+{
+    private IReadOnlyList<int> _nodeIds = [.. Enumerable.Range(1, nodes)];
+    private NodeRecord[] _records = CreateRecords(nodes);
+    private readonly Dictionary<string, BudgetAccount> _accounts = new(StringComparer.Ordinal);
+    private int _localNode;
+    private int _syncNumber;
+    private int _requestNumber;
+    private long _viewId;
+    private bool _isFresh = true;
+    private bool _hasDuplicateMember;
+    private bool _isShuttingDown;
+
+    internal IEnumerable<BudgetAccount> Accounts => _accounts.Values;
+
+    /// <summary>The number of this node; 0 while it has no contact to the others.</summary>
+    internal int LocalNode => _localNode;
+
+    internal bool IsQuorate { get; private set; }
+
+    /// <summary>All members of the present membership have reported their connections.</summary>
+    internal bool IsSynced { get; private set; }
+
+    /// <summary>The id of the present membership.</summary>
+    internal long ViewId => _viewId;
+
+    /// <summary>Members have different lists of nodes. Nothing is distributed then.</summary>
+    internal bool IsMismatched { get; set; }
+
+    /// <summary>The nodes that are not members and may still hold connections.</summary>
+    internal IEnumerable<int> InDoubt =>
+        Others.Where(node => !_records[node].IsPresent && !_records[node].Knowledge.IsOff);
+
+    internal bool IsPresent(int node) => _records[node].IsPresent;
+
+    internal NodeKnowledge GetKnowledge(int node) => _records[node].Knowledge;
+
+    private IEnumerable<int> All => _nodeIds;
+
+    /// <summary>The highest node number.</summary>
+    private int MaxNodeId => _records.Length - 1;
+
+    private IEnumerable<int> Others => All.Where(node => node != _localNode);
+
+    private IEnumerable<int> Present => All.Where(node => _records[node].IsPresent);
+
+    private IEnumerable<int> Absent => All.Where(node => !_records[node].IsPresent);
+
+    /// <summary>
+    /// Applies a new list of nodes. The node has to join the group again and report its connections. Until all members
+    /// have the same list, each keeps its present number.
+    /// </summary>
+    internal void SetNodes(IReadOnlyList<int> nodeIds)
+    {
+        _nodeIds = nodeIds;
+        _records = CreateRecords(nodeIds[^1]);
+        IsSynced = false;
+        foreach (var account in _accounts.Values)
+        {
+            account.Renumber(MaxNodeId);
+            ClearRequest(account.Local);
+        }
+    }
+
+    /// <summary>Notes the contact to Corosync. Nothing is known about other nodes yet.</summary>
+    internal void OnConnected(int localNode)
+    {
+        _localNode = localNode;
+        _isFresh = true;
+        foreach (var record in _records)
+        {
+            record.IsPresent = false;
+            record.Knowledge = new NodeKnowledge(IsUnknown: true, IsOff: false);
+        }
+
+        foreach (var account in _accounts.Values)
+            Array.Clear(account.Held);
+    }
+
+    /// <summary>Notes the loss of contact. Only the guaranteed part remains.</summary>
+    internal void OnDisconnected()
+    {
+        _localNode = 0;
+        IsSynced = false;
+        IsQuorate = false;
+        foreach (var account in _accounts.Values)
+            ClearRequest(account.Local);
+        Rebalance();
+    }
+
+    /// <summary>
+    /// Notes whether this part of the cluster has quorum. Without it, only the guaranteed part remains.
+    /// </summary>
+    internal void SetQuorate(bool isQuorate)
+    {
+        IsQuorate = isQuorate;
+        Rebalance();
+    }
+
+    /// <summary>
+    /// Applies a new membership. Each member reports its connections, and nothing is distributed until all have done
+    /// so.
+    /// </summary>
+    internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
+    {
+        _hasDuplicateMember = members.GroupBy(member => member.Node).Any(group => group.Count() > 1);
+        _viewId = ComputeViewId(members);
+        IsSynced = false;
+        foreach (var node in All)
+        {
+            var record = _records[node];
+            record.IsPresent = members.Any(member => member.Node == node);
+            record.SyncNumber = 0;
+            record.Parts.Clear();
+            if (record.IsPresent)
+                record.Knowledge = record.Knowledge with { IsOff = false };
+        }
+
+        foreach (var account in _accounts.Values)
+            ClearRequest(account.Local);
+        Announce();
+    }
+
+    /// <summary>Handles a message, in the order of all messages. Messages about other subjects are ignored.</summary>
+    internal void Receive(int from, GroupMessage message)
+    {
+        if (from < 1 || from > MaxNodeId || !_records[from].IsPresent)
+            return;
+        switch (message)
+        {
+            case BudgetSync sync:
+                Record(from, sync);
+                break;
+            case BudgetDemand demand:
+                Record(from, demand);
+                break;
+            case BudgetRelease release when IsCurrent(from, release.Sync):
+                if (_accounts.TryGetValue(release.Budget, out var released))
+                    released.Held[from] -= Math.Min(release.Count, released.Held[from]);
+                break;
+            case BudgetRequest request when IsCurrent(from, request.Sync):
+                Reserve(from, request);
+                break;
+            case BudgetReserved reserved when reserved.Node == _localNode && reserved.Sync == _syncNumber && IsSynced:
+                Confirm(from, reserved);
+                break;
+            case NodeOff off
+                when off.View == _viewId
+                    && IsSynced
+                    && off.Node >= 1
+                    && off.Node <= MaxNodeId
+                    && !_records[off.Node].IsPresent:
+                Clear(off.Node);
+                break;
+            case Goodbye:
+                foreach (var account in _accounts.Values)
+                    account.Held[from] = 0;
+                _records[from].Knowledge = new NodeKnowledge(IsUnknown: false, IsOff: true);
+                break;
+            default:
+                return;
+        }
+
+        Rebalance();
+    }
+
+    /// <summary>Reports this node's limits and demand for a budget. Called repeatedly for each.</summary>
+    internal void Report(string name, BudgetLimits limits, int demand, IBudgetGate gate)
+    {
+        if (!_accounts.TryGetValue(name, out var account))
+            _accounts[name] = account = new BudgetAccount(name, MaxNodeId);
+        if (account.Local is null || account.Local.Gate != gate)
+        {
+            var isReplaced = account.Local is not null;
+            account.Local = new LocalBudget(gate)
+            {
+                Usable = account.Local?.Usable ?? 0,
+                Limits = limits,
+                Demand = demand,
+            };
+            if (isReplaced)
+                Announce();
+            Rebalance(account);
+        }
+
+        var local = account.Local;
+        local.Demand = demand;
+        if (local.Limits == limits)
+            return;
+
+        // Connections of the old guaranteed part that are in use now count as held, and the others must know this
+        // before they take them.
+        local.Limits = limits;
+        local.Limit = limits.Guaranteed + local.Usable;
+        local.InUse = gate.SetLimit(local.Limit);
+        local.Usable = Math.Max(local.Usable, local.InUse - limits.Guaranteed);
+        Announce();
+    }
+
+    /// <summary>Removes a budget that this node no longer has, and whose gate holds nothing.</summary>
+    internal void Withdraw(string name)
+    {
+        if (!_accounts.TryGetValue(name, out var account) || account.Local is not { } local)
+            return;
+        local.Demand = 0;
+        local.Usable = 0;
+        account.Local = null;
+        Announce();
+    }
+
+    /// <summary>Releases all connections at once, because all servers are closed and none will be opened.</summary>
+    internal void ReleaseAll()
+    {
+        _isShuttingDown = true;
+        if (_localNode != 0)
+            send(new Goodbye());
+    }
+
+    /// <summary>Notes that a node is certainly powered off. The check must have begun in this membership.</summary>
+    internal void OnNodeOff(int node, long view)
+    {
+        if (
+            _localNode != 0
+            && view == _viewId
+            && IsSynced
+            && !_records[node].IsPresent
+            && !_records[node].Knowledge.IsOff
+        )
+            send(new NodeOff(view, node));
+    }
+
+    private static NodeRecord[] CreateRecords(int maxNodeId) =>
+        [.. Enumerable.Range(0, maxNodeId + 1).Select(_ => new NodeRecord())];
+
+    private static void ClearRequest(LocalBudget? local)
+    {
+        if (local is null)
+            return;
+        local.PendingRequest = 0;
+        local.Unconfirmed = null;
+        local.ReportedDemand = -1;
+    }
+
+    private void Clear(int node)
+    {
+        foreach (var account in _accounts.Values)
+            account.Held[node] = 0;
+        _records[node].Knowledge = new NodeKnowledge(IsUnknown: false, IsOff: true);
+    }
+
+    private bool IsCurrent(int from, int sync) => IsSynced && _records[from].SyncNumber == sync;
+
+    /// <summary>The id of a membership, which is equal at all its members (FNV-1a).</summary>
+    private static long ComputeViewId(IReadOnlyList<GroupMember> members)
+    {
+        var hash = 14695981039346656037UL;
+        foreach (var member in members.OrderBy(member => (member.Node, member.Process)))
+        {
+            hash = (hash ^ (uint)member.Node) * 1099511628211UL;
+            hash = (hash ^ (uint)member.Process) * 1099511628211UL;
+        }
+
+        return (long)hash;
+    }
+}

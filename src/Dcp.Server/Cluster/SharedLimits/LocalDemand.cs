@@ -1,0 +1,96 @@
+using Dcp.Server.Cluster.Protocol;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+
+namespace Dcp.Server.Cluster.SharedLimits;
+
+/// <summary>Regularly reports this node's shared limits, and the connections that it could use. One thread.</summary>
+internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, TimeProvider clock)
+{
+    private sealed record Entry(BudgetGate Gate, DemandMeter Meter);
+
+    private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
+
+    internal void Report(BudgetLedger ledger)
+    {
+        _seen.Clear();
+        foreach (var database in registry.Databases)
+        {
+            if (registry.GetClusterShare(database) is { Total: > 0 } share)
+                Report(
+                    ledger,
+                    $"database {database.Name}",
+                    share,
+                    database.ServerLimit,
+                    () => database.Pools.All,
+                    SumDemand(database.Pools.All)
+                );
+        }
+
+        foreach (var pool in pools.All)
+        {
+            if (registry.GetClusterShare(pool) is { Total: > 0 } share)
+                Report(
+                    ledger,
+                    $"pool {pool.Database.Name}/{pool.User.Name}",
+                    share,
+                    pool.ClusterShare,
+                    () => [pool],
+                    pool.Demand
+                );
+        }
+
+        foreach (var host in registry.HostLimits.All)
+        {
+            if (host.ClusterLimit.Total > 0)
+                Report(
+                    ledger,
+                    $"host {host.Name}",
+                    host.ClusterLimit,
+                    host.Total,
+                    () => host.Pools,
+                    SumDemand(host.Pools)
+                );
+        }
+
+        foreach (var name in _entries.Keys.Except(_seen).ToList())
+        {
+            // A removed pool may still be closing its last servers.
+            if (_entries[name].Gate.Budget.Count > 0)
+                continue;
+            _entries.Remove(name);
+            ledger.Withdraw(name);
+        }
+    }
+
+    private void Report(
+        BudgetLedger ledger,
+        string name,
+        SharedLimit share,
+        ConnectionLimit budget,
+        Func<IEnumerable<Pool>> owners,
+        int demand
+    )
+    {
+        _seen.Add(name);
+        if (!_entries.TryGetValue(name, out var entry) || entry.Gate.Budget != budget)
+        {
+            // The old pool with this name still has servers. Until they are gone, the new one only has its guaranteed
+            // part.
+            if (entry is not null && entry.Gate.Budget.Count > 0)
+                return;
+            _entries[name] = entry = new Entry(new BudgetGate(budget, owners), new DemandMeter(clock));
+        }
+
+        ledger.Report(name, new BudgetLimits(share.Total, share.Guaranteed), entry.Meter.Add(demand), entry.Gate);
+    }
+
+    private static int SumDemand(IEnumerable<Pool> pools)
+    {
+        var sum = 0;
+        foreach (var pool in pools)
+            sum += pool.Demand;
+        return sum;
+    }
+}

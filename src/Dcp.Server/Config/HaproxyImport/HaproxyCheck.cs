@@ -1,0 +1,71 @@
+using System.Text;
+
+namespace Dcp.Server.Config.HaproxyImport;
+
+/// <summary>The check of a backend's servers, from the backend itself or from a section of its own.</summary>
+/// <param name="Options">The check's other words in dcp's syntax, each with a space before it.</param>
+/// <param name="Port">The port that the check itself names.</param>
+internal sealed record HaproxyCheck(string Method, string Options, string? Port, bool IsTls)
+{
+    private static readonly HaproxyCheck s_connect = new("tcp", "", null, false);
+
+    internal static HaproxyCheck From(HaproxySection section, ImportNotes notes)
+    {
+        StringBuilder words = new();
+        var option = section.FindLast(line =>
+            line.Keyword == "option"
+            && (line[1].EndsWith("-check", StringComparison.Ordinal) || line[1] is "httpchk" or "smtpchk")
+        );
+        switch (option?[1])
+        {
+            case "pgsql-check":
+                return new("pgsql", option[2] == "user" ? $" check_user={option[3]}" : "", null, false);
+            case "httpchk":
+                var (path, httpPort, isTls) = HaproxyHttpCheck.Read(section, option, words, notes);
+                return new($"http://{path}", words.ToString(), httpPort, isTls);
+            case "tcp-check":
+                var (method, port) = HaproxyTcpCheck.Read(section, words, notes);
+                return new(method, words.ToString(), port, false);
+            default:
+                return s_connect;
+        }
+    }
+
+    /// <summary>
+    /// The check of a <c>healthcheck</c> section, whose <c>type</c> uses the same words as a backend's <c>option</c>.
+    /// </summary>
+    internal static HaproxyCheck FromHealthcheck(string name, int referenceLine, HaproxySections all, ImportNotes notes)
+    {
+        if (all.First("healthcheck", name) is not { } named)
+        {
+            notes.ReportIgnored(
+                referenceLine,
+                $"healthcheck {name}",
+                "no such section; the check only connects, so it cannot tell a standby from a primary"
+            );
+            return s_connect;
+        }
+
+        HaproxySection plain = new(named.Kind, named.Name, named.Number, Defaults: null);
+        foreach (var line in named.Lines)
+        {
+            var translated =
+                line.Keyword == "type" ? new HaproxyLine(line.Number, ["option", .. line.Words.Skip(1)]) : line;
+            plain.Lines.Add(translated);
+            if (translated != line && translated[1] is not ("httpchk" or "tcp-check" or "pgsql-check"))
+                notes.ReportIgnored(line, "only PostgreSQL and HTTP checks are supported; this check only connects");
+            else if (translated.Keyword != "option")
+                HaproxyProxy.ReportLine(translated, isDefault: false, notes);
+        }
+        return From(plain, notes);
+    }
+
+    /// <summary>The value of <c>check</c> for a server with these words.</summary>
+    internal string Format(HaproxyServerOptions server)
+    {
+        var port = (server.Port ?? Port) is { } number ? $":{number}" : "";
+        if (Method.StartsWith("http://", StringComparison.Ordinal))
+            return $"{(server.CheckUsesTls ?? IsTls ? "https" : "http")}://{port}{Method[7..]}";
+        return port.Length == 0 ? Method : $"{Method}://{port}";
+    }
+}

@@ -1,0 +1,103 @@
+namespace Dcp.Server.Config.HaproxyImport;
+
+/// <summary>The known lines of defaults, frontends and backends, and the reports about others.</summary>
+internal static class HaproxyProxy
+{
+    private static readonly string[] s_timeouts = ["connect", "client", "server", "queue", "tunnel", "check"];
+
+    /// <summary>Reports a line as ignored or unnecessary, unless it is translated elsewhere.</summary>
+    /// <param name="isDefault">The line is in defaults, where it may only be meant for HTTP.</param>
+    internal static void ReportLine(HaproxyLine line, bool isDefault, ImportNotes notes)
+    {
+        if (IsTranslated(line))
+            return;
+        if (line.Keyword == "log" || line.Is("option", "tcplog") || line.Is("option", "log-health-checks"))
+            notes.ReportUnneeded(
+                line,
+                "dcp logs each connection in tcplog format, and every health check state change"
+            );
+        else if (line.Is("option", "redispatch"))
+            notes.ReportUnneeded(line, "dcp always tries the next server when one is unreachable");
+        else if (line.Is("option", "dontlognull"))
+            notes.ReportIgnored(line, "dcp also logs connections that transfer no data");
+        else if (line.Is("mode", "tcp") || line.Keyword.StartsWith('.'))
+            return;
+        else if (line.Keyword == "hash-type")
+            notes.ReportUnneeded(line, "balance source always uses consistent hashing");
+        else if (
+            line.Is("option", "splice-auto")
+            || line.Is("option", "tcp-smart-accept")
+            || line.Is("option", "tcp-smart-connect")
+        )
+            notes.ReportUnneeded(line, "it tunes HAProxy internals");
+        else if (line.Keyword == "http-check")
+            notes.ReportIgnored(
+                line,
+                "checks send a GET and test only the status: check_status, or 200 to 399 by default"
+            );
+        else if (line.Is("option", "external-check") || line.Keyword == "external-check")
+            notes.ReportIgnored(
+                line,
+                "dcp does not run external checks, so check only connects; use check=query or agent_port"
+            );
+        else if (line.Keyword == "option" && line[1].EndsWith("-check", StringComparison.Ordinal))
+            notes.ReportIgnored(line, "only PostgreSQL and HTTP checks are supported, so check only connects");
+        else if (
+            line.Is("mode", "http")
+            || line.Keyword.StartsWith("http", StringComparison.Ordinal)
+            || line.Is("option", "httplog")
+            || line.Keyword == "errorfile"
+        )
+            notes.ReportIgnored(
+                line,
+                isDefault ? "dcp forwards TCP only" : "dcp forwards TCP and does not inspect HTTP"
+            );
+        else if (line.Keyword == "stats")
+            notes.ReportIgnored(line, "use SHOW FRONTENDS and SHOW TARGETS in the admin console");
+        else if (line.Keyword == "tcp-request" && line.Words.Contains("reject"))
+            notes.ReportIgnored(
+                line,
+                "dcp has no access rules and forwards every client; bind to a private address or use a firewall"
+            );
+        else if (
+            line.Keyword
+            is "use_backend"
+                or "acl"
+                or "tcp-request"
+                or "tcp-response"
+                or "stick-table"
+                or "stick"
+                or "use-server"
+        )
+            notes.ReportIgnored(line, "dcp has no routing rules; all clients of a frontend use the same servers");
+        else
+            notes.ReportIgnored(line, "dcp has no equivalent");
+    }
+
+    private static bool IsTranslated(HaproxyLine line) =>
+        line.Keyword switch
+        {
+            "bind"
+            or "default_backend"
+            or "server"
+            or "server-template"
+            or "default-server"
+            or "balance"
+            or "retries"
+            or "maxconn"
+            or "backlog"
+            or "tcp-check" => true,
+            "timeout" => s_timeouts.Contains(line[1]),
+            "option" => line[1]
+                is "tcpka"
+                    or "clitcpka"
+                    or "srvtcpka"
+                    or "tcp-check"
+                    or "pgsql-check"
+                    or "httpchk"
+                    or "allbackups",
+            "http-check" => HaproxyHttpCheck.IsTranslated(line),
+            "no" => true,
+            _ => false,
+        };
+}

@@ -1,0 +1,187 @@
+using System.Text;
+
+namespace Dcp.Server.Config.HaproxyImport;
+
+/// <summary>Translates the servers of a backend, with their checks.</summary>
+internal static class HaproxyServers
+{
+    /// <summary>Words without a value that dcp has under the same name.</summary>
+    private static readonly string[] s_flags =
+    [
+        "check",
+        "backup",
+        "disabled",
+        "send-proxy",
+        "send-proxy-v2",
+        "check-send-proxy",
+    ];
+
+    /// <summary>Words with a value that dcp has under the same name.</summary>
+    private static readonly string[] s_values = ["weight", "maxconn", "rise", "fall"];
+
+    private static readonly string[] s_times = ["inter", "fastinter", "downinter", "slowstart", "agent-inter"];
+
+    internal static void Write(HaproxySection backend, HaproxySections all, StringBuilder output, ImportNotes notes)
+    {
+        var defaultCheck = HaproxyCheck.From(backend, notes);
+        var limit = HaproxyFrontend.TranslateTime(backend.Find("timeout", "check")?[2]) is { } time
+            ? $" check_timeout={time}"
+            : "";
+        List<HaproxyLine> defaults =
+        [
+            .. (backend.Defaults?.Lines ?? []).Concat(backend.Lines).Where(line => line.Keyword == "default-server"),
+        ];
+        HaproxyServerOptions defaultOptions = new();
+        foreach (var line in defaults)
+            Translate(line, 1, defaultOptions, notes);
+        // A server with its own check must not get the words of the backend's.
+        var areAllAlike =
+            defaultOptions.Healthcheck is null && !backend.Lines.Exists(line => line.Words.Contains("healthcheck"));
+        defaultOptions.Text.Append(areAllAlike ? defaultCheck.Options : "").Append(limit);
+        if (defaultOptions.Text.ToString().Trim() is { Length: > 0 } words)
+            output.Append("default_server = ").Append(words).Append('\n');
+        foreach (var line in backend.Lines.Where(line => line.Keyword is "server" or "server-template"))
+        {
+            var address = 2;
+            if (line.Keyword == "server-template")
+            {
+                address = 3;
+                notes.ReportUnneeded(line.Number, $"{line[2]} of server-template", "each resolved address is a server");
+            }
+
+            HaproxyServerOptions serverOptions = new()
+            {
+                IsChecked = defaultOptions.IsChecked,
+                CheckUsesTls = defaultOptions.CheckUsesTls,
+                Port = defaultOptions.Port,
+                Healthcheck = defaultOptions.Healthcheck,
+            };
+            Translate(line, address + 1, serverOptions, notes);
+            if (GetRejectionReason(line[address]) is { } reason)
+            {
+                notes.ReportIgnored(line.Number, $"{line.Keyword} {line[1]} {line[address]}", reason);
+                continue;
+            }
+
+            var serverCheck = serverOptions.Healthcheck is { } name
+                ? HaproxyCheck.FromHealthcheck(name, line.Number, all, notes)
+                : defaultCheck;
+            if (
+                serverOptions.IsChecked
+                && (serverOptions.CheckUsesTls ?? serverCheck.IsTls)
+                && serverCheck.Method is "tcp" or "pgsql"
+            )
+                notes.ReportIgnored(
+                    line.Number,
+                    $"check-ssl of {line[1]}",
+                    $"check={serverCheck.Method} does not use TLS; https:// and query checks do"
+                );
+            var check = serverOptions.IsChecked
+                ? $" check={serverCheck.Format(serverOptions)}{(areAllAlike ? "" : serverCheck.Options)}"
+                : "";
+            output
+                .Append("server ")
+                .Append(line[1])
+                .Append(" = ")
+                .Append(HaproxyAddress.StripPrefix(line[address]))
+                .Append(check)
+                .Append(serverOptions.Text)
+                .Append('\n');
+        }
+    }
+
+    /// <summary>
+    /// The reason why an address cannot be translated. HAProxy uses the client's port for a server without one, and
+    /// adds to it for a port with a sign.
+    /// </summary>
+    private static string? GetRejectionReason(string address)
+    {
+        var stripped = HaproxyAddress.StripPrefix(address);
+        if (stripped.Contains('$'))
+            return "variables are not expanded; use a literal value";
+        if (HaproxyAddress.FindUnsupportedFamily(address) is { } family)
+            return $"dcp does not support {family} addresses";
+        if (stripped.StartsWith('/') || stripped.StartsWith('@'))
+            return null;
+        var port = stripped[(stripped.LastIndexOf(':') + 1)..];
+        return port.Length > 0 && port.Length < stripped.Length && port.All(char.IsAsciiDigit)
+            ? null
+            : "a server address must be host:port or a path";
+    }
+
+    private static void Translate(HaproxyLine line, int from, HaproxyServerOptions into, ImportNotes notes)
+    {
+        for (var i = from; i < line.Words.Count; i++)
+        {
+            var word = line[i];
+            if (word == "check")
+                into.IsChecked = true;
+            else if (word == "no-check")
+                into.IsChecked = false;
+            else if (s_flags.Contains(word))
+                into.Text.Append(' ').Append(word);
+            else if (word is "check-ssl" or "no-check-ssl")
+                into.CheckUsesTls = word == "check-ssl";
+            else if (word is "verify" or "ca-file" or "verifyhost" && !line.Words.Contains("ssl"))
+                ReportNoVerification(line.Number, $"{word} {line[++i]}", notes);
+            else if (word is "no-backup" or "enabled" or "no-disabled" or "agent-check")
+                continue;
+            else if (s_values.Contains(word))
+                into.Text.Append(' ').Append(word).Append('=').Append(line[++i]);
+            else if (s_times.Contains(word))
+                into.Text.Append(' ').Append(word).Append('=').Append(HaproxyFrontend.TranslateTime(line[++i]));
+            else if (word == "port")
+                into.Port = line[++i];
+            else if (word == "healthcheck")
+                into.Healthcheck = line[++i];
+            else if (word is "send-proxy-v2-ssl" or "send-proxy-v2-ssl-cn")
+            {
+                into.Text.Append(" send-proxy-v2");
+                notes.ReportIgnored(
+                    line.Number,
+                    $"{word[14..]} of {word}",
+                    "TLS is passed through, so send-proxy-v2 carries no TLS details"
+                );
+            }
+            else if (word == "agent-port")
+                into.Text.Append(" agent_port=").Append(line[++i]);
+            else if (word == "on-marked-down" && line[i + 1] == "shutdown-sessions")
+                into.Text.Append(" on-marked-down=").Append(line[++i]);
+            else if (word is "init-addr" or "resolvers" or "resolve-prefer")
+                notes.ReportUnneeded(
+                    line.Number,
+                    $"{word} {line[++i]}",
+                    "dcp uses the system resolver, refreshes after dns_max_ttl and starts even if a lookup fails"
+                );
+            else if (word == "ssl")
+                notes.ReportIgnored(line.Number, word, "TLS is passed through; clients negotiate it with the server");
+            else if (word == "track")
+                notes.ReportIgnored(
+                    line.Number,
+                    $"{word} {line[++i]}",
+                    "dcp cannot track another server; a server without check counts as up"
+                );
+            else if (word == "maxqueue")
+                notes.ReportIgnored(
+                    line.Number,
+                    $"{word} {line[++i]}",
+                    "a frontend has one queue for all its servers, limited by backlog"
+                );
+            else
+                notes.ReportIgnored(
+                    line.Number,
+                    HaproxyKeywords.ServerOptionHasValue(word) ? $"{word} {line[++i]}" : word,
+                    "dcp has no equivalent server option"
+                );
+        }
+    }
+
+    private static void ReportNoVerification(int line, string subject, ImportNotes notes)
+    {
+        const string reason = "https:// checks do not verify certificates";
+        if (subject == "verify none")
+            notes.ReportUnneeded(line, subject, reason);
+        else
+            notes.ReportIgnored(line, subject, reason);
+    }
+}

@@ -1,0 +1,126 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace Dcp.Server.Config.HaproxyImport;
+
+/// <summary>
+/// Translates a <c>tcp-check</c> sequence that speaks PostgreSQL's protocol byte by byte, as is common to find a
+/// primary, to the equivalent check of dcp. Any other sequence is left out and reported.
+/// </summary>
+internal static class HaproxyTcpCheck
+{
+    private const int MaxPacketLength = 10_000;
+    private const int Protocol3 = 3 << 16;
+
+    /// <summary>The check's method, with its port if the sequence names one.</summary>
+    /// <param name="options">Receives words in dcp's syntax, each with a space before it.</param>
+    internal static (string Method, string? Port) Read(HaproxySection backend, StringBuilder options, ImportNotes notes)
+    {
+        var lines = backend.FindAll("tcp-check");
+        var port = lines.FirstOrDefault(line => line.Is("tcp-check", "connect")) is { } connect
+            ? GetWordAfter(connect, "port")
+            : null;
+        if (lines.Any(line => line[1] == "connect" && line.Words.Contains("send-proxy")))
+            options.Append(" check-send-proxy");
+        List<HaproxyLine> steps = [.. lines.Where(line => line[1] is not ("connect" or "comment"))];
+        if (steps.Count == 0)
+            return ("tcp", port);
+        if (GetSentBytes(steps) is { } sent && TranslateSequence(sent, steps) is { } words)
+        {
+            notes.ReportUnneeded(steps[0].Number, "binary tcp-check sequence", $"check={words.Method} is equivalent");
+            options.Append(words.Options);
+            return (words.Method, port);
+        }
+
+        var missing = steps.Exists(line => line[1] == "expect")
+            ? "; the expect rules are ignored, so a standby would pass as a primary"
+            : "";
+        notes.ReportIgnored(
+            steps[0].Number,
+            steps.Count == 1 ? steps[0].ToString() : $"the sequence of {steps.Count} tcp-check lines that begins here",
+            "the check only connects; use check=pgsql to test logins or check=query to test the result of "
+                + $"check_query{missing}"
+        );
+        return ("tcp", port);
+    }
+
+    /// <summary>All bytes that the sequence sends; null if it does anything else, or if they are not valid.</summary>
+    private static byte[]? GetSentBytes(List<HaproxyLine> lines)
+    {
+        StringBuilder digits = new();
+        foreach (var line in lines)
+        {
+            if (line[1] == "send-binary")
+                digits.Append(line[2]);
+            else if (line[1] != "expect" || (line[2] is not ("binary" or "rbinary")))
+                return null;
+        }
+
+        try
+        {
+            return Convert.FromHexString(digits.ToString());
+        }
+        catch (FormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// A startup packet alone is a check of the login. With a query for the role, it is a check of the answer.
+    /// </summary>
+    private static (string Method, string Options)? TranslateSequence(byte[] sent, List<HaproxyLine> lines)
+    {
+        if (
+            sent.Length < 8
+            || BinaryPrimitives.ReadInt32BigEndian(sent) is not (> 8 and <= MaxPacketLength)
+            || BinaryPrimitives.ReadInt32BigEndian(sent.AsSpan(4)) != Protocol3
+        )
+            return null;
+
+        // The length in a hand-written packet may be wrong, and PostgreSQL accepts one that is too large. So the packet
+        // ends where the names end.
+        List<string> names = [];
+        var at = 8;
+        while (at < sent.Length && sent[at] != 0 && Array.IndexOf(sent, (byte)0, at) is var end and > 0)
+        {
+            names.Add(Encoding.UTF8.GetString(sent, at, end - at));
+            at = end + 1;
+        }
+
+        var user = names.IndexOf("user");
+        if (user < 0 || names.Count % 2 != 0 || user % 2 != 0)
+            return null;
+        var options = $" check_user={Quote(names[user + 1])}";
+        var database = names.IndexOf("database");
+        if (database >= 0 && database % 2 == 0)
+            options += $" check_dbname={Quote(names[database + 1])}";
+        ReadOnlySpan<byte> rest = sent.AsSpan(Math.Min(at + 1, sent.Length));
+        var expected = lines.FindLast(line => line[1] == "expect")?.Words[^1].ToUpperInvariant() ?? "";
+        if (rest.IsEmpty)
+            return expected.StartsWith("52", StringComparison.Ordinal) ? ("pgsql", options) : null;
+        if (rest[0] != 'Q' || rest.Length < 6 || rest[5..].IndexOf((byte)0) is not (> 0 and var length))
+            return null;
+        var query = Encoding.UTF8.GetString(rest.Slice(5, length));
+        var expectedValue =
+            expected.EndsWith("66", StringComparison.Ordinal) ? "f"
+            : expected.EndsWith("74", StringComparison.Ordinal) ? "t"
+            : null;
+        return expectedValue is not null && query.Contains("pg_is_in_recovery", StringComparison.OrdinalIgnoreCase)
+            ? ("query", $"{options} check_query={Quote(query.TrimEnd(' ', ';'))} check_expect={expectedValue}")
+            : null;
+    }
+
+    private static string? GetWordAfter(HaproxyLine line, string word)
+    {
+        for (var i = 2; i < line.Words.Count - 1; i++)
+        {
+            if (line[i] == word)
+                return line[i + 1];
+        }
+        return null;
+    }
+
+    private static string Quote(string text) =>
+        text.All(char.IsAsciiLetterOrDigit) ? text : $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+}

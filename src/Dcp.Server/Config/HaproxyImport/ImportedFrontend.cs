@@ -1,0 +1,141 @@
+using Dcp.Server.Config.Ini;
+using Dcp.Server.Config.Schema;
+
+namespace Dcp.Server.Config.HaproxyImport;
+
+/// <summary>
+/// A frontend of an haproxy.cfg, with everything that an entry of [databases] needs to take its place. Read from the
+/// frontend's translation.
+/// </summary>
+internal sealed class ImportedFrontend
+{
+    /// <summary>The port of Patroni's REST API, where <c>/</c> also means the primary.</summary>
+    private const int PatroniPort = 8008;
+
+    private static readonly HashSet<string> s_supportedKeys = [.. DatabaseKeys.All.Select(key => key.Name)];
+
+    private readonly List<BindAddress> _binds = [];
+    private readonly List<Target> _servers = [];
+    private readonly List<(string Option, string Reason)> _ignored = [];
+
+    /// <param name="line">The first line of its section in the haproxy.cfg.</param>
+    internal ImportedFrontend(string section, int line, IReadOnlyList<IniEntry> entries)
+    {
+        (Section, Line, Entries) = (section, line, entries);
+        foreach (var entry in entries)
+        {
+            if (entry.Name == FrontendKeys.Bind && BindAddress.Parse(entry.Value) is { } bind)
+                _binds.Add(bind);
+            else if (entry.Name == "balance")
+                ApplyBalance(entry.Value);
+            else if (entry.Name == "accept_proxy")
+                _ignored.Add(("accept-proxy", "list the load balancers in accept_proxy_from"));
+            else if (entry.Name.StartsWith("server ", StringComparison.Ordinal))
+                AddServer(entry);
+        }
+
+        // A server's own words come before those for all.
+        foreach (var entry in entries.Where(entry => entry.Name == "default_server"))
+        {
+            foreach (var (key, value) in FilterSupported(entry.Value))
+                _ = Keys.TryAdd(key, value);
+        }
+
+        Role = GetRole(Keys);
+    }
+
+    internal string Section { get; }
+
+    internal string Name => Sections.FrontendName(Section);
+
+    internal int Line { get; }
+
+    /// <summary>Its translation.</summary>
+    internal IReadOnlyList<IniEntry> Entries { get; }
+
+    internal IReadOnlyList<BindAddress> Binds => _binds;
+
+    internal IReadOnlyList<Target> Servers => _servers;
+
+    /// <summary>The keys of an entry that do the same for the database's hosts.</summary>
+    internal OrderedDictionary<string, string> Keys { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The role that its check asks for; null for any.</summary>
+    internal SessionAttrs? Role { get; }
+
+    /// <summary>Words that entries do not have, each with the reason.</summary>
+    internal IEnumerable<(string Option, string Reason)> Ignored => _ignored.Distinct();
+
+    /// <summary>All its clients are served like those of the other one.</summary>
+    internal bool IsEquivalentTo(ImportedFrontend other) =>
+        _servers.SequenceEqual(other._servers) && Keys.ToHashSet().SetEquals(other.Keys);
+
+    private void ApplyBalance(string policy)
+    {
+        if (policy == "source")
+            _ignored.Add(("balance source", "pooled server connections are shared by all clients"));
+        else if (policy != "roundrobin")
+            Keys["load_balance_hosts"] = policy;
+    }
+
+    private void AddServer(IniEntry entry)
+    {
+        var words = entry.Value.Split(' ', 2);
+        if (BindAddress.Parse(words[0]) is not { } address)
+            return;
+        _servers.Add(address.Target);
+        foreach (var (key, value) in FilterSupported(words.Length > 1 ? words[1] : ""))
+        {
+            if (!Keys.TryAdd(key, value) && Keys[key] != value)
+                _ignored.Add(
+                    ($"{key}={value} of {entry.Name}", "all hosts of a database entry share the same options")
+                );
+        }
+    }
+
+    /// <summary>The words that entries have too. Others are left out.</summary>
+    private IEnumerable<(string Key, string Value)> FilterSupported(string words)
+    {
+        foreach (var (word, value) in WordReader.Read(words, out _) ?? [])
+        {
+            var key = word.Replace('-', '_');
+            if (s_supportedKeys.Contains(key))
+                yield return (key, value);
+            else
+                _ignored.Add((word, GetIgnoreReason(key)));
+        }
+    }
+
+    private static string GetIgnoreReason(string key) =>
+        key switch
+        {
+            "maxconn" => "the pool size limits connections",
+            "backup" => "load_balance_hosts=first uses the first host that is up",
+            "send_proxy" or "send_proxy_v2" or "check_send_proxy" => "there is no longer a proxy behind dcp",
+            _ => "database hosts have no equivalent option",
+        };
+
+    /// <summary>The role for which a check asks Patroni or PostgreSQL.</summary>
+    private static SessionAttrs? GetRole(OrderedDictionary<string, string> keys)
+    {
+        if (!keys.TryGetValue("check", out var check) || CheckMethod.Parse(check) is not { } method)
+            return null;
+        if (method.Kind == CheckKind.Query)
+            return keys.GetValueOrDefault("check_expect") switch
+            {
+                "f" => SessionAttrs.ReadWrite,
+                "t" => SessionAttrs.Standby,
+                _ => null,
+            };
+        return method.Kind != CheckKind.Http
+            ? null
+            : method.Path.Split('?')[0] switch
+            {
+                "/primary" or "/master" or "/read-write" => SessionAttrs.ReadWrite,
+                "/" when method.Port == PatroniPort => SessionAttrs.ReadWrite,
+                "/replica" or "/sync" or "/synchronous" or "/async" or "/asynchronous" or "/quorum" =>
+                    SessionAttrs.Standby,
+                _ => null,
+            };
+    }
+}

@@ -1,0 +1,23 @@
+namespace Dcp.Server.Config;
+
+/// <summary>A problem in a configuration: its position, the mistake, and the remedy. Never contains a secret.</summary>
+/// <param name="Line">The line in <paramref name="File"/>, from 1 on; 0 for the file as a whole.</param>
+public sealed record ConfigProblem(ProblemSeverity Severity, string File, int Line, string Text)
+{
+    /// <summary><c>FILE:LINE: error: text</c>, a format that editors and CI systems can read.</summary>
+    public override string ToString() =>
+        Line > 0 ? $"{File}:{Line}: {SeverityName}: {Text}" : $"{File}: {SeverityName}: {Text}";
+
+    /// <summary><c>error</c>, <c>warning</c> or <c>note</c>.</summary>
+    public string SeverityName =>
+        Severity switch
+        {
+            ProblemSeverity.Error => "error",
+            ProblemSeverity.Warning or ProblemSeverity.Fault => "warning",
+            _ => "note",
+        };
+
+    /// <summary>The problem as reported if nothing may be missing.</summary>
+    internal ConfigProblem AsStrict =>
+        Severity == ProblemSeverity.Fault ? this with { Severity = ProblemSeverity.Error } : this;
+}

@@ -1,0 +1,64 @@
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// Collects the problems of a configuration. Keeps the first <see cref="MaxProblems"/> and counts the rest, so that a
+/// large broken file needs limited memory.
+/// </summary>
+public sealed class ProblemList
+{
+    /// <summary>Limit of problems that are kept with their text.</summary>
+    public const int MaxProblems = 1_000;
+
+    private readonly List<ConfigProblem> _problems = [];
+    private int _dropped;
+    private bool _isStrict;
+    private bool _hasFaults;
+
+    public bool HasErrors { get; private set; }
+
+    public void Error(Position at, string text) => Add(ProblemSeverity.Error, at, text);
+
+    public void Fault(Position at, string text) => Add(ProblemSeverity.Fault, at, text);
+
+    public void Warning(Position at, string text) => Add(ProblemSeverity.Warning, at, text);
+
+    public void Note(Position at, string text) => Add(ProblemSeverity.Note, at, text);
+
+    public void Add(ProblemSeverity severity, Position at, string text)
+    {
+        ConfigProblem problem = new(severity, at.File, at.Line, text);
+        if (_isStrict)
+            problem = problem.AsStrict;
+        HasErrors |= problem.Severity == ProblemSeverity.Error;
+        _hasFaults |= problem.Severity == ProblemSeverity.Fault;
+        if (_problems.Count < MaxProblems)
+            _problems.Add(problem);
+        else
+            _dropped++;
+    }
+
+    /// <summary>Changes all faults to errors, including later ones.</summary>
+    internal void MakeStrict()
+    {
+        _isStrict = true;
+        HasErrors |= _hasFaults;
+        for (var i = 0; i < _problems.Count; i++)
+            _problems[i] = _problems[i].AsStrict;
+    }
+
+    /// <summary>
+    /// All problems, sorted by line, with the files in this order (others follow in the order of their discovery). If
+    /// some were not kept, a last entry has their number.
+    /// </summary>
+    public IReadOnlyList<ConfigProblem> ToList(params IReadOnlyList<string> files)
+    {
+        Dictionary<string, int> order = new(StringComparer.Ordinal);
+        foreach (var file in files.Concat(_problems.Select(p => p.File)))
+            order.TryAdd(file, order.Count);
+        List<ConfigProblem> sorted = [.. _problems.OrderBy(p => order[p.File]).ThenBy(p => p.Line)];
+        var severity = HasErrors ? ProblemSeverity.Error : ProblemSeverity.Warning;
+        if (_dropped > 0)
+            sorted.Add(new ConfigProblem(severity, sorted[0].File, 0, $"{_dropped} more problems are not listed"));
+        return sorted;
+    }
+}

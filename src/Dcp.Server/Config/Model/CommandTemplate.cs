@@ -1,0 +1,110 @@
+using System.Text;
+
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// A program with its arguments, as it is written: blanks part words, double quotes keep them together (two stand for
+/// one). No shell reads it. <c>%h</c>, <c>%p</c>, <c>%d</c> and <c>%u</c> stand for host, port, database and user, and
+/// <c>%%</c> for a percent sign.
+/// </summary>
+internal static class CommandTemplate
+{
+    /// <summary>
+    /// Characters of a user's name that may become part of a command. A client chooses its name, and the program may
+    /// pass the words to a shell.
+    /// </summary>
+    internal const string AllowedInUser = "ASCII letters, digits, _, -, . and @, with no leading -";
+
+    /// <summary>Null: there is no word, a quote is not closed, or a mark is unknown.</summary>
+    internal static List<string>? Split(string text)
+    {
+        List<string> words = [];
+        StringBuilder word = new();
+        var (inWord, inQuotes) = (false, false);
+        for (var i = 0; i < text.Length; i++)
+        {
+            var c = text[i];
+            if (!inQuotes && c is ' ' or '\t')
+            {
+                if (inWord)
+                    words.Add(word.ToString());
+                word.Clear();
+                inWord = false;
+                continue;
+            }
+
+            inWord = true;
+            if (c != '"')
+            {
+                word.Append(c);
+            }
+            else if (inQuotes && i + 1 < text.Length && text[i + 1] == '"')
+            {
+                word.Append('"');
+                i++;
+            }
+            else
+            {
+                inQuotes = !inQuotes;
+            }
+        }
+
+        if (inWord)
+            words.Add(word.ToString());
+        return inQuotes || words.Count == 0 || !words.TrueForAll(HasValidPlaceholders) ? null : words;
+    }
+
+    /// <summary>The words with what the marks stand for; null: the user's name may not be part of it.</summary>
+    internal static List<string>? Expand(string command, Target target, string database, string user)
+    {
+        List<string> expanded = [];
+        foreach (var word in Split(command)!)
+        {
+            StringBuilder text = new();
+            for (var i = 0; i < word.Length; i++)
+            {
+                if (word[i] != '%')
+                {
+                    text.Append(word[i]);
+                    continue;
+                }
+
+                var placeholder = word[++i];
+                if (placeholder == 'u' && !IsSafe(user))
+                    return null;
+                text.Append(
+                    placeholder switch
+                    {
+                        'h' => target.Host,
+                        'p' => target.Port.ToString(System.Globalization.CultureInfo.InvariantCulture),
+                        'd' => database,
+                        'u' => user,
+                        _ => "%",
+                    }
+                );
+            }
+
+            expanded.Add(text.ToString());
+        }
+
+        return expanded;
+    }
+
+    private static bool HasValidPlaceholders(string word)
+    {
+        for (var i = word.IndexOf('%', StringComparison.Ordinal); i >= 0; i = word.IndexOf('%', i + 2))
+        {
+            if (i + 1 == word.Length || word[i + 1] is not ('h' or 'p' or 'd' or 'u' or '%'))
+                return false;
+            if (i + 2 == word.Length)
+                break;
+        }
+
+        return true;
+    }
+
+    private static bool IsSafe(string user) =>
+        user.Length > 0
+        && user[0] != '-'
+        && user.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or '@');
+}

@@ -1,0 +1,168 @@
+using System.Net.Security;
+using System.Security.Authentication;
+using Dcp.Net.Tls;
+
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// The TLS versions and cipher suites in settings, in OpenSSL's and PgBouncer's words (<c>client_tls_protocols</c>,
+/// <c>server_tls_ciphers</c>, ...). Suites may have OpenSSL's or the standard's names. dcp asks OpenSSL for the meaning
+/// of classes of suites.
+/// </summary>
+internal static class TlsSettingsParser
+{
+#pragma warning disable CA5397 // Old versions are only used if the administrator names them.
+    private const SslProtocols Tls10 = (SslProtocols)0xC0;
+    private const SslProtocols Tls11 = (SslProtocols)0x300;
+    private const SslProtocols All = Tls10 | Tls11 | SslProtocols.Tls12 | SslProtocols.Tls13;
+
+    /// <summary>Words for the system's own choice.</summary>
+    private static readonly string[] s_defaultKeywords =
+    [
+        "default",
+        "secure",
+        "normal",
+        "fast",
+        "compat",
+        "legacy",
+        "insecure",
+        "all",
+        "",
+    ];
+
+    private static readonly Dictionary<string, TlsCipherSuite> s_byName = CreateNameTable();
+
+    /// <summary>
+    /// OpenSSL's name for a suite of TLS 1.2 and before. For TLS 1.3, OpenSSL uses the standard's names too.
+    /// </summary>
+    internal static string GetOpenSslName(TlsCipherSuite suite)
+    {
+        var standard = suite.ToString();
+        var withIndex = standard.IndexOf("_WITH_", StringComparison.Ordinal);
+        if (withIndex < 0)
+            return standard;
+        var keyExchange = standard["TLS_".Length..withIndex].Replace('_', '-');
+        var cipher = standard[(withIndex + "_WITH_".Length)..]
+            .Replace("AES_", "AES", StringComparison.Ordinal)
+            .Replace("_CBC", "", StringComparison.Ordinal)
+            .Replace("POLY1305_SHA256", "POLY1305", StringComparison.Ordinal)
+            .Replace('_', '-');
+        return keyExchange == "RSA" ? cipher : $"{keyExchange}-{cipher}";
+    }
+
+    /// <summary>Null for the system's choice.</summary>
+    internal static string? ParseCurves(string text) => text is "auto" or "none" or "" ? null : text;
+
+    /// <summary>Null if PgBouncer does not have the word.</summary>
+    internal static TlsDh? ParseDh(string text) =>
+        text switch
+        {
+            "none" => TlsDh.None,
+            "auto" or "" => TlsDh.Automatic,
+            "legacy" => TlsDh.Weak,
+            _ => null,
+        };
+
+    /// <summary>None for the system's choice.</summary>
+    internal static SslProtocols ParseProtocols(NameList names) =>
+        TryParseProtocols(names.Text, out var protocols)
+        && !names.Text.Equals("secure", StringComparison.OrdinalIgnoreCase)
+            ? protocols
+            : SslProtocols.None;
+
+    /// <summary>
+    /// Reads words separated by commas, colons or spaces. A word with ! before it removes a version, from all versions
+    /// if it is the first word. False if a word is unknown, or if no version is left.
+    /// </summary>
+    internal static bool TryParseProtocols(string text, out SslProtocols protocols)
+    {
+        protocols = SslProtocols.None;
+        foreach (var word in text.Split([',', ':', ' ', '\t'], StringSplitOptions.RemoveEmptyEntries))
+        {
+            var isExcluded = word[0] == '!';
+            if (ParseVersions(isExcluded ? word[1..] : word) is not { } versions)
+                return false;
+            if (isExcluded && protocols == SslProtocols.None)
+                protocols = All;
+            protocols = isExcluded ? protocols & ~versions : protocols | versions;
+        }
+
+        return protocols != SslProtocols.None;
+    }
+
+    private static SslProtocols? ParseVersions(string word) =>
+        word.ToLowerInvariant() switch
+        {
+            "tlsv1.0" => Tls10,
+            "tlsv1.1" => Tls11,
+            "tlsv1.2" => SslProtocols.Tls12,
+            "tlsv1.3" => SslProtocols.Tls13,
+            "secure" or "default" => SslProtocols.Tls12 | SslProtocols.Tls13,
+            "all" or "legacy" or "tlsv1" => All,
+            _ => null,
+        };
+#pragma warning restore CA5397
+
+    /// <summary>
+    /// Null for the system's choice. The same applies to the suites of TLS 1.3, or of older versions, if none of them
+    /// is named. An unknown suite is added to the problems, with OpenSSL's own error text.
+    /// </summary>
+    internal static IReadOnlyList<TlsCipherSuite>? ParseSuites(string ciphers, string? ciphers13, List<string> problems)
+    {
+        var before = IsCipherExpression(ciphers)
+            ? Expand(ciphers, problems)
+            : ParseSuiteNames(ciphers, "failed to set ciphers", problems);
+        var tls13Suites = ParseSuiteNames(ciphers13 ?? "", "failed to set the TLSv1.3 cipher suites", problems);
+        return before is null && tls13Suites is null ? null : [.. tls13Suites ?? [], .. before ?? []];
+    }
+
+    /// <summary>The security level among OpenSSL's words for suites; null for the system's choice.</summary>
+    internal static int? ParseSecurityLevel(string ciphers)
+    {
+        const string word = "@SECLEVEL=";
+        var at = ciphers.IndexOf(word, StringComparison.Ordinal) + word.Length;
+        return at >= word.Length && at < ciphers.Length && ciphers[at] is >= '0' and <= '5' ? ciphers[at] - '0' : null;
+    }
+
+    /// <summary>The text is more than a plain list of suites.</summary>
+    private static bool IsCipherExpression(string text) =>
+        !s_defaultKeywords.Contains(text)
+        && !text.Split(':', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .All(s_byName.ContainsKey);
+
+    private static IReadOnlyList<TlsCipherSuite>? Expand(string text, List<string> problems)
+    {
+        var suites = SystemCiphers.Expand(text);
+        if (suites is null)
+            problems.Add($"failed to set ciphers: \"{text}\" matches no cipher suite in the system's OpenSSL");
+        return suites;
+    }
+
+    private static List<TlsCipherSuite>? ParseSuiteNames(string text, string errorPrefix, List<string> problems)
+    {
+        if (s_defaultKeywords.Contains(text))
+            return null;
+        List<TlsCipherSuite> suites = [];
+        foreach (var name in text.Split(':', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            if (s_byName.TryGetValue(name, out var suite))
+                suites.Add(suite);
+            else
+                problems.Add($"{errorPrefix}: \"{name}\" is not a known cipher suite");
+        }
+
+        return suites;
+    }
+
+    private static Dictionary<string, TlsCipherSuite> CreateNameTable()
+    {
+        Dictionary<string, TlsCipherSuite> names = new(StringComparer.Ordinal);
+        foreach (var suite in Enum.GetValues<TlsCipherSuite>())
+        {
+            names.TryAdd(GetOpenSslName(suite), suite);
+            names.TryAdd(suite.ToString(), suite);
+        }
+
+        return names;
+    }
+}

@@ -1,0 +1,16 @@
+namespace Dcp.Server.Config.Schema;
+
+/// <summary>A key=value of an entry in [databases], [users] or [peers].</summary>
+internal sealed class EntryKey<TModel, T>(
+    string name,
+    ValueKind<T> kind,
+    Func<TModel, T, TModel> set,
+    string description
+) : Key<TModel>(name, description)
+    where TModel : class
+{
+    public override string Allowed => kind.Allowed;
+
+    public override TModel? Apply(TModel model, string text) =>
+        kind.TryParse(text, out var value) ? set(model, value) : null;
+}

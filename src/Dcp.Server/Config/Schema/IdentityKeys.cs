@@ -1,0 +1,41 @@
+namespace Dcp.Server.Config.Schema;
+
+/// <summary>The keys of an entry in [databases] about the names of clients for row-level security.</summary>
+internal static class IdentityKeys
+{
+    private static readonly ChoiceKind<IdentitySource> s_source = new(
+        ("user", IdentitySource.User),
+        ("certificate", IdentitySource.Certificate),
+        ("principal", IdentitySource.Principal)
+    );
+
+    public static IReadOnlyList<Key<DatabaseConfig>> All { get; } =
+    [
+        Key(
+            "identity_setting",
+            ValueKinds.Text,
+            (i, v) => i with { Setting = v },
+            "Parameter, such as `app.user`, that passes the client's signed identity to each transaction. See "
+                + "docs/row-security.md."
+        ),
+        Key(
+            "identity",
+            s_source,
+            (i, v) => i with { Source = v },
+            "Source of the identity: the login user (default), the certificate name or the Kerberos principal."
+        ),
+        Key(
+            "identity_key_file",
+            new ParsedKind<SigningKey>("a readable file containing 64 to 128 hexadecimal digits", SigningKey.Read),
+            (i, v) => i with { Key = v },
+            "Key that signs the identity."
+        ),
+    ];
+
+    private static EntryKey<DatabaseConfig, T> Key<T>(
+        string name,
+        ValueKind<T> kind,
+        Func<IdentityConfig, T, IdentityConfig> set,
+        string description
+    ) => new(name, kind, (database, value) => database with { Identity = set(database.Identity, value) }, description);
+}

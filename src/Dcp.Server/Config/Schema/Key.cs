@@ -1,0 +1,37 @@
+namespace Dcp.Server.Config.Schema;
+
+/// <summary>A key in a section whose values make a <typeparamref name="TModel"/>.</summary>
+public abstract class Key<TModel>
+    where TModel : class
+{
+    private protected Key(string name, string description, string? alias = null) =>
+        (Name, Description, Alias) = (name, description, alias);
+
+    public string Name { get; }
+
+    /// <summary>An older name for the same key, or null.</summary>
+    public string? Alias { get; }
+
+    /// <summary>Its effect, in one line.</summary>
+    public string Description { get; }
+
+    /// <summary>The allowed values, for messages and the documentation.</summary>
+    public abstract string Allowed { get; }
+
+    /// <summary>The reason why the key has no effect in this version; null if it has.</summary>
+    public virtual string? NoEffectReason => null;
+
+    /// <summary>The model with the new value, or null if <paramref name="text"/> is not valid for this key.</summary>
+    public abstract TModel? Apply(TModel model, string text);
+
+    internal string DescribeInvalidValue(string value) =>
+        $"invalid value \"{SettingsTable.Truncate(StripCredentials(value))}\" for {Name}; expected {Allowed}";
+
+    /// <summary>Removes the login from a web address, which may contain a user and a password.</summary>
+    private static string StripCredentials(string value)
+    {
+        var start = value.IndexOf("://", StringComparison.Ordinal) + 3;
+        var end = value.LastIndexOf('@');
+        return start >= 3 && end >= start ? $"{value[..start]}...{value[end..]}" : value;
+    }
+}

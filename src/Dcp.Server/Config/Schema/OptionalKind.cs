@@ -1,0 +1,18 @@
+namespace Dcp.Server.Config.Schema;
+
+/// <summary>A value that <c>-1</c> leaves unset, because PgBouncer uses that number internally for "not set".</summary>
+internal sealed class OptionalKind<T>(ValueKind<T> inner) : ValueKind<T?>
+    where T : struct
+{
+    public override string Allowed => $"{inner.Allowed}, or -1 for the default";
+
+    public override bool TryParse(string text, out T? value)
+    {
+        value = null;
+        if (text == "-1")
+            return true;
+        var parsed = inner.TryParse(text, out var innerValue);
+        value = parsed ? innerValue : null;
+        return parsed;
+    }
+}

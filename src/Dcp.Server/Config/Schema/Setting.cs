@@ -1,0 +1,75 @@
+namespace Dcp.Server.Config.Schema;
+
+/// <summary>
+/// One setting, declared once for the file, SHOW CONFIG, SET, RELOAD, <c>dcp check</c> and the documentation. Entries
+/// of [databases] and [users] may have a value of their own, if the declaration says so.
+/// </summary>
+public abstract class Setting : Key<PoolerSettings>
+{
+    /// <param name="line">The setting with its default, as in a file. Without <c>=</c> there is no default.</param>
+    private protected Setting(string line, string description)
+        : base(line.Split(" =")[0], description)
+    {
+        Default = line.Length > Name.Length ? line[(Name.Length + 2)..].TrimStart() : null;
+        EntryName = Name;
+    }
+
+    /// <summary>The default in the format of SHOW CONFIG; null if there is none.</summary>
+    public string? Default { get; }
+
+    /// <summary>SET and RELOAD may change the setting. Otherwise a change needs a restart.</summary>
+    public bool IsChangeable { get; private set; } = true;
+
+    /// <summary>An entry of [databases] may have its own value.</summary>
+    internal bool IsPerDatabase { get; private set; }
+
+    /// <summary>An entry of [users] may have its own value.</summary>
+    internal bool IsPerUser { get; private set; }
+
+    /// <summary>The setting's name in entries.</summary>
+    internal string EntryName { get; private set; }
+
+    /// <summary>An older name in entries, or null.</summary>
+    internal string? EntryAlias { get; private set; }
+
+    /// <summary>0 in an entry means "not set here", as in PgBouncer, and not "none".</summary>
+    internal bool ZeroIsUnset { get; private set; }
+
+    public override string? NoEffectReason => UnsupportedSettings.GetNoEffectReason(Name);
+
+    /// <summary>The present value in the format of SHOW CONFIG; null for "not set".</summary>
+    public abstract string? Format(PoolerSettings settings);
+
+    /// <summary>Both configurations have the same value.</summary>
+    public abstract bool HasSameValue(PoolerSettings left, PoolerSettings right);
+
+    /// <summary>Copies the value from <paramref name="from"/> to <paramref name="to"/>.</summary>
+    public abstract PoolerSettings Copy(PoolerSettings from, PoolerSettings to);
+
+    /// <summary>Reads an entry's own value. Null if <paramref name="text"/> is not valid.</summary>
+    internal abstract EntryOverrides? Apply(EntryOverrides overrides, string text);
+
+    internal Setting RequireRestart()
+    {
+        IsChangeable = false;
+        return this;
+    }
+
+    internal Setting PerDatabase(string? name = null, bool zeroIsUnset = false)
+    {
+        (IsPerDatabase, EntryName, ZeroIsUnset) = (true, name ?? Name, zeroIsUnset);
+        return this;
+    }
+
+    internal Setting PerUser(bool zeroIsUnset = false)
+    {
+        (IsPerUser, ZeroIsUnset) = (true, zeroIsUnset);
+        return this;
+    }
+
+    internal Setting PerDatabaseAndUser(string? name = null, string? alias = null)
+    {
+        EntryAlias = alias;
+        return PerDatabase(name).PerUser();
+    }
+}

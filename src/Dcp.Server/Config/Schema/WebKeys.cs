@@ -1,0 +1,54 @@
+using static Dcp.Server.Config.Schema.KeyFactory<Dcp.Server.Config.WebConfig>;
+
+namespace Dcp.Server.Config.Schema;
+
+/// <summary>The settings of [web], without its users and tokens.</summary>
+internal static class WebKeys
+{
+    internal const string Listen = "listen";
+
+    public static IReadOnlyList<Key<WebConfig>> All { get; } =
+    [
+        Key(
+            Listen,
+            ValueKinds.Binds,
+            (w, v) => w with { Listen = v },
+            "Addresses to listen on. Required. Non-loopback addresses need users and TLS."
+        ),
+        Key(
+            "tls_cert_file",
+            ValueKinds.File,
+            (w, v) => w with { TlsCertFile = v ?? "" },
+            "Certificate (PEM), followed by any intermediate certificates."
+        ),
+        Key(
+            "tls_key_file",
+            ValueKinds.File,
+            (w, v) => w with { TlsKeyFile = v ?? "" },
+            "Private key, if not in tls_cert_file."
+        ),
+        Key(
+            "insecure",
+            new ParsedKind<NameList>($"a comma-separated list of {WebConfig.NoAuth}, {WebConfig.NoTls}", ReadInsecure),
+            (w, v) => w with { Insecure = v },
+            "Allows non-loopback addresses without TLS (`no-tls`, for use behind other encryption) or without users "
+                + "(`no-auth`)."
+        ),
+        Key(
+            "max_connections",
+            new IntegerKind(1, 10_000),
+            (w, v) => w with { MaxConnections = v },
+            "Maximum HTTP connections. Default: 200."
+        ),
+    ];
+
+    private static NameList? ReadInsecure(string text)
+    {
+        NameList words = new(text);
+        string[] unknown =
+        [
+            .. words.Names.Except([WebConfig.NoAuth, WebConfig.NoTls], StringComparer.OrdinalIgnoreCase),
+        ];
+        return words.Names.Count > 0 && unknown.Length == 0 ? words : null;
+    }
+}

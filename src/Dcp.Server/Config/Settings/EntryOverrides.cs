@@ -1,0 +1,38 @@
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// The settings that an entry of [databases] or [users] has of its own, which replace the global ones. Immutable.
+/// </summary>
+public sealed class EntryOverrides
+{
+    public static readonly EntryOverrides None = new([]);
+
+    private readonly (string Name, Func<PoolerSettings, PoolerSettings> Change)[] _changes;
+
+    /// <summary>The last result. Nearly all calls have the same argument, and share it.</summary>
+    private Resolved? _last;
+
+    private EntryOverrides((string, Func<PoolerSettings, PoolerSettings>)[] changes) => _changes = changes;
+
+    /// <summary>The settings with this entry's own in their place. Any thread.</summary>
+    public PoolerSettings ApplyTo(PoolerSettings settings)
+    {
+        if (_changes.Length == 0)
+            return settings;
+        if (_last is { } last && ReferenceEquals(last.From, settings))
+            return last.To;
+        var changed = _changes.Aggregate(settings, (sum, entry) => entry.Change(sum));
+        _last = new Resolved(settings, changed);
+        return changed;
+    }
+
+    /// <summary>The entry sets this key.</summary>
+    public bool Has(string name) => _changes.Any(entry => entry.Name == name);
+
+    internal EntryOverrides With(string name, Func<PoolerSettings, PoolerSettings> change) =>
+        new([.. Without(name)._changes, (name, change)]);
+
+    internal EntryOverrides Without(string name) => new([.. _changes.Where(entry => entry.Name != name)]);
+
+    private sealed record Resolved(PoolerSettings From, PoolerSettings To);
+}

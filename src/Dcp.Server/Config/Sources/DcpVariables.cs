@@ -1,0 +1,146 @@
+using Dcp.Server.Config.Schema;
+
+namespace Dcp.Server.Config;
+
+/// <summary>dcp's own variables: a URL for the database, and one for each key of the settings tables.</summary>
+internal static class DcpVariables
+{
+    /// <summary>The name that many platforms use. It never applies to a file.</summary>
+    internal const string CommonUrl = "DATABASE_URL";
+
+    private const string Url = "DCP_DATABASE_URL";
+    private const string Password = "DCP_DATABASE_PASSWORD";
+    private const string Databases = "DCP_DATABASES";
+    private const string Users = "DCP_USERS";
+    private const string UserList = "DCP_USERLIST";
+
+    /// <summary>The keys that have a variable each.</summary>
+    private static readonly (string Variable, string Section, string Key)[] s_keys =
+    [
+        .. from setting in SettingsTable.All
+        where setting.Name != "conffile"
+        select (GetName(setting.Name), Sections.Pooler, setting.Name),
+        .. WebKeys.All.Select(key => (GetName($"web_{key.Name}"), Sections.Web, key.Name)),
+        .. MetricsKeys.All.Select(key => (GetName($"metrics_{key.Name}"), Sections.Metrics, key.Name)),
+    ];
+
+    /// <summary>Keys with a name of the user's choice, and the character that an underscore stands for in it.</summary>
+    private static readonly (string Section, string Word, char Separator)[] s_named =
+    [
+        (Sections.Web, "user", '_'),
+        (Sections.Web, "token", '_'),
+        (Sections.Metrics, "header", '-'),
+        (Sections.Metrics, "attribute", '.'),
+    ];
+
+    internal static string GetName(string setting) => EnvironmentVariables.Prefix + setting.ToUpperInvariant();
+
+    internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
+        variables.HasAny(EnvironmentVariables.CommandLine, Url, Databases);
+
+    /// <summary>The variables that would change a setting.</summary>
+    internal static IEnumerable<string> FindSettingVariables(EnvironmentVariables variables) =>
+        s_keys.Select(key => key.Variable).Where(name => variables.HasAny(name));
+
+    /// <summary>Sets the defaults that differ without a file: those that a new installation would choose.</summary>
+    internal static void SetDefaults(VariableEntries entries)
+    {
+        Position at = new("default without a file", 0);
+        var isInContainer = entries.Variables.IsInContainer;
+        entries.SetAll(
+            at,
+            ("listen_addr", isInContainer ? "*" : "127.0.0.1"),
+            ("auth_type", "scram-sha-256"),
+            ("pool_mode", "transaction"),
+            ("max_client_conn", "1000"),
+            ("tcp_keepidle", "60"),
+            ("tcp_keepintvl", "10"),
+            ("tcp_keepcnt", "3"),
+            ("tcp_user_timeout", "90000")
+        );
+        if (isInContainer)
+            ImageFiles.UseUserList(ImageFiles.DcpDirectory, entries, at);
+    }
+
+    /// <summary>Reads the variables. They replace the entries that are already there.</summary>
+    /// <param name="mayUseCommonUrl">DATABASE_URL counts if none of dcp's variables names a database.</param>
+    internal static void Read(VariableEntries entries, bool mayUseCommonUrl)
+    {
+        var texts = ReadUrls(entries, mayUseCommonUrl);
+        var urls = UrlEntry.AddAll(texts, entries, _ => []);
+        entries.AddLines(Sections.Databases, entries.Read(Databases));
+        entries.AddLines(Sections.Users, entries.Read(Users));
+        foreach (var (variable, section, key) in s_keys)
+        {
+            var mayBeEmpty =
+                section == Sections.Pooler && SettingsTable.Find(key)!.Apply(PoolerSettings.Default, "") is not null;
+            entries.Add(section, key, entries.Read(variable, mayBeEmpty));
+        }
+
+        foreach (var name in entries.Unread.Select(VariableEntries.WithoutFileSuffix).Distinct().ToArray())
+            ReadNamed(name, entries);
+        foreach (var url in urls)
+            AddUser(url, texts[0].At, entries);
+        entries.AddUsers(entries.Read(UserList));
+        ReportUnknown(entries);
+    }
+
+    private static Variable[] ReadUrls(VariableEntries entries, bool mayUseCommonUrl)
+    {
+        var dcpUrl = entries.Read(Url);
+        if (entries.Read(EnvironmentVariables.CommandLine) is { } words)
+            return [.. words.Value.Split('\n').Select(word => new Variable(word, new Position("command line", 0)))];
+        if (mayUseCommonUrl && !SpecifiesDatabase(entries.Variables))
+            dcpUrl = entries.Read(CommonUrl);
+        return dcpUrl is null ? [] : [dcpUrl];
+    }
+
+    private static void AddUser(DatabaseUrl url, Position at, VariableEntries entries)
+    {
+        var password = entries.Read(Password)?.Value ?? url["password"];
+        if (url["user"] is not { } user)
+            return;
+        if (password is not null || entries.Find("auth_type")?.Value == "trust")
+            entries.AddUser(user, password ?? "");
+        else if (entries.Find("auth_file") is null && entries.Read(UserList) is null && !entries.Problems.HasErrors)
+            entries.Problems.Warning(
+                at,
+                $"the URL has no password, so its user cannot log in: add one, or set {Password}"
+            );
+    }
+
+    private static void ReadNamed(string variable, VariableEntries entries)
+    {
+        foreach (var (section, word, separator) in s_named)
+        {
+            var start = GetName($"{section}_{word}_");
+            if (variable.Length > start.Length && variable.StartsWith(start, StringComparison.Ordinal))
+                entries.Add(
+                    section,
+                    $"{word} {variable[start.Length..].ToLowerInvariant().Replace('_', separator)}",
+                    entries.Read(variable)
+                );
+        }
+    }
+
+    /// <summary>Only a warning, because other programs and scripts may use the same prefix.</summary>
+    private static void ReportUnknown(VariableEntries entries)
+    {
+        string[] others = [EnvironmentVariables.Container, EnvironmentVariables.Override, "DCP_DAEMON"];
+        string[] known = [Url, Password, Databases, Users, UserList, .. s_keys.Select(key => key.Variable)];
+        foreach (var name in entries.Unread.Except(others))
+        {
+            if (!name.StartsWith(EnvironmentVariables.Prefix, StringComparison.Ordinal))
+                continue;
+            var closest = NameSuggester.Find(StripPrefix(name), known.Select(StripPrefix));
+            entries.Problems.Warning(
+                new Position(name, 0),
+                VariableEntries.WithoutFileSuffix(name) == Password ? $"this variable has no effect without {Url}"
+                    : closest is null ? "unknown variable; see 'dcp help environment'"
+                    : $"unknown variable; did you mean {GetName(closest)}?"
+            );
+        }
+
+        static string StripPrefix(string name) => name[EnvironmentVariables.Prefix.Length..].ToLowerInvariant();
+    }
+}

@@ -1,0 +1,53 @@
+namespace Dcp.Server.Config.Validation;
+
+/// <summary>Checks the limits that all nodes share.</summary>
+internal static class ClusterChecks
+{
+    internal static void Check(DcpConfig config, DatabaseConfig database, EntryProblems problems)
+    {
+        var settings = config.GetSettings(database, database.User);
+        if (settings.LimitScope == LimitScope.Node)
+            return;
+        var nodes = config.ClusterSize;
+        if (nodes < 2)
+        {
+            problems.Error(
+                "scope=cluster (or limit_scope) requires a [cluster] section that lists the nodes ('node NAME = "
+                    + "ADDRESS')"
+            );
+            return;
+        }
+        CheckLimit("max_db_connections", settings.MaxDbConnections);
+        CheckLimit("the pool size", settings.PoolSize);
+        if (settings.ReservePoolSize > 0)
+            problems.Warning("reserve_pool_size has no effect with scope=cluster");
+
+        void CheckLimit(string limit, int value) =>
+            Check(problems.At, $"{problems.Name}: {limit}", value, nodes, problems.All);
+    }
+
+    /// <summary>Checks the shared limits of users, whose pools may be in any database.</summary>
+    internal static void CheckUsers(DcpConfig config, ProblemList problems)
+    {
+        var nodes = config.ClusterNodes.Count;
+        var areShared =
+            nodes > 1 && config.Entries.Any(database => config.GetSettings(database).LimitScope != LimitScope.Node);
+        if (!areShared)
+            return;
+        foreach (var user in config.Users.Values.Where(user => user.Overrides.Has("pool_size")))
+        {
+            var size = config.GetSettings(null, user.Name).DefaultPoolSize;
+            Check(user.At, $"the pool size of user \"{user.Name}\"", size, nodes, problems);
+        }
+    }
+
+    private static void Check(Position at, string limit, int value, int nodes, ProblemList problems)
+    {
+        if (value > 0 && value < nodes)
+            problems.Error(
+                at,
+                $"{limit} ({value}) is less than the number of nodes ({nodes}); with scope=cluster, each node needs at "
+                    + "least one connection"
+            );
+    }
+}

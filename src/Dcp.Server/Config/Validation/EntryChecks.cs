@@ -1,0 +1,110 @@
+using Dcp.Server.Config.Secrets;
+
+namespace Dcp.Server.Config.Validation;
+
+/// <summary>Checks the entries of [databases], [users] and [peers] against the rest of the configuration.</summary>
+internal static class EntryChecks
+{
+    public static void Run(DcpConfig config, ConfigDraft draft)
+    {
+        foreach (var database in config.Entries)
+            CheckDatabase(config, database, draft.Problems);
+        if (!config.Entries.Any() && config.Frontends.Count == 0 && !draft.Problems.HasErrors)
+            draft.Problems.Warning(
+                draft.WholeFile,
+                "[databases] is empty, so clients can reach only the admin console"
+            );
+        CheckUsers(config, draft.Problems);
+        AuthUserChecks.Run(config, draft);
+        foreach (var peer in config.Peers.Values)
+            CheckPeer(peer, draft.Problems);
+    }
+
+    private static void CheckDatabase(DcpConfig config, DatabaseConfig database, ProblemList all)
+    {
+        EntryProblems problems = new(all, database.At, $"database \"{database.Name}\"");
+        CheckTargets(database, problems);
+        LoopChecks.Check(config, database, problems);
+        CheckLogin(config, database, problems);
+        SizeChecks.CheckDatabase(config, database, problems);
+        foreach (var (application, entry) in database.ByApplication.Routes)
+        {
+            if (!config.Databases.ContainsKey(entry))
+                problems.Error($"by_application routes \"{application}\" to \"{entry}\", which is not in [databases]");
+        }
+
+        CockroachChecks.Check(config, database, problems);
+        ClusterChecks.Check(config, database, problems);
+        FrontendChecks.Check(database.Check, problems);
+        if (database.Check.Method.Kind == CheckKind.Query && database.Check.User is null && database.User is null)
+            problems.Error("check=query requires check_user or user to log in to the database");
+        ReadsChecks.Check(config, database, problems);
+        IdentityChecks.Check(config, database, problems);
+        PasswordChecks.Check(config, database, problems);
+    }
+
+    private static void CheckTargets(DatabaseConfig database, EntryProblems problems)
+    {
+        foreach (var target in database.Targets)
+        {
+            if (target.Host.Length == 0)
+                problems.All.Fault(
+                    problems.At,
+                    $"{problems.Name} has no host, and unix_socket_dir is empty: no client can use it"
+                );
+            else if (target.IsUnix && Target.IsSocketPathTooLong(target.Host, target.Port))
+                problems.Error($"the path of the Unix socket is longer than {Target.MaxSocketPathLength} bytes");
+        }
+    }
+
+    private static void CheckLogin(DcpConfig config, DatabaseConfig database, EntryProblems problems)
+    {
+        if (database.AuthDbName == DcpConfig.ConsoleDatabase)
+            problems.Warning("auth_dbname refers to the admin console, which cannot look up users");
+        else if (database.AuthDbName is { Length: > 0 } authDatabase && config.FindDatabase(authDatabase) is null)
+            problems.Warning(
+                $"auth_dbname: [databases] has no entry for \"{authDatabase}\" or *, so auth_query cannot run"
+            );
+        if (config.Pooler.AuthType == AuthType.Any && database.User is null)
+            problems.All.Warning(
+                problems.At,
+                $"{problems.Name} cannot be used: auth_type = any requires user= in the entry"
+            );
+        if (database.User is null && database.Password is not null)
+            problems.Warning("password has no effect without user");
+        if (database.User is null)
+            return;
+        var secret = database.Password ?? config.Secrets.Find(database.User);
+        if (secret?.Kind == StoredSecretKind.ScramSha256)
+            problems.Warning(
+                $"dcp cannot log in as user \"{database.User}\" with a SCRAM secret; use the plain-text password"
+            );
+    }
+
+    private static void CheckUsers(DcpConfig config, ProblemList problems)
+    {
+        // There may be thousands of databases and users, so nothing here searches all of them for each one.
+        HashSet<string?> forced = [.. config.Entries.Select(database => database.User)];
+        var needsSecret =
+            config.Pooler.AuthType is not (AuthType.Any or AuthType.Pam or AuthType.Ldap)
+            && !string.IsNullOrEmpty(config.Pooler.AuthFile)
+            && !GlobalChecks.UsesAuthQuery(config);
+        foreach (var user in config.Users.Values)
+        {
+            if (needsSecret && !config.Secrets.Contains(user.Name) && !forced.Contains(user.Name))
+                problems.Warning(user.At, $"user \"{user.Name}\" is not in auth_file and cannot log in");
+            SizeChecks.CheckUser(config, user, problems);
+        }
+
+        ClusterChecks.CheckUsers(config, problems);
+    }
+
+    private static void CheckPeer(PeerConfig peer, ProblemList problems)
+    {
+        if (peer.Target.IsUnix && Target.IsSocketPathTooLong(peer.Host, peer.Port))
+            problems.Error(
+                peer.At,
+                $"peer {peer.Id}: the path of the Unix socket is longer than {Target.MaxSocketPathLength} bytes"
+            );
+    }
+}

@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Text;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>
+/// Asks a host what its sessions do, on a <see cref="SideConnection"/>. On the first reactor.
+/// </summary>
+internal static class ActivityProbe
+{
+    /// <summary>One sample of a busy database is unreliable, so there are several, 25 ms apart.</summary>
+    private const int SampleCount = 8;
+
+    /// <summary>Users can change the defaults of their role, so the queries rely on none of them.</summary>
+    private const string SetupSql =
+        "SET search_path = pg_catalog, pg_temp; SET application_name = 'dcp diagnosis'; SET statement_timeout = 3000";
+
+    private const string ActiveSql = """
+        SELECT 1 WHERE pg_sleep(0.025) IS NULL;
+        SELECT pid, wait_event_type, left(query, 1000) FROM pg_stat_activity
+        WHERE state = 'active' AND backend_type = 'client backend' AND pid <> pg_backend_pid()
+        """;
+
+    /// <summary>Idle sessions come last, because only the first rows are kept.</summary>
+    private const string SessionsSql = """
+        SELECT pid, application_name, state, floor(extract(epoch FROM clock_timestamp() - state_change))::bigint,
+            left(query, 1000),
+            CASE WHEN wait_event_type = 'Lock' OR state IS NULL THEN array_to_string(pg_blocking_pids(pid), ' ') END
+        FROM pg_stat_activity WHERE datname IS NOT NULL AND pid <> pg_backend_pid()
+        ORDER BY state IS NOT DISTINCT FROM 'idle', state IS NULL
+        """;
+
+    /// <summary>Asks the host that has most of the pool's servers.</summary>
+    internal static async Task<ActivitySnapshot> RunAsync(Pool pool)
+    {
+        var (host, poolPids) = SideConnection.ChooseHost(pool);
+        ActivitySnapshot view = new(host, pool.Reactors[0].Clock.GetTimestamp());
+        if (poolPids.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } other)
+            return view with { Failure = $"this is not supported on {other.Dialect.Name}" };
+        var (session, failure) = await SideConnection.OpenAsync(pool, host);
+        if (session is null)
+            return view with { Failure = failure };
+        using (session)
+            return await ReadAsync(session, view, [.. poolPids.Select(server => server.ProcessId)]);
+    }
+
+    /// <param name="poolPids">The processes of the pool's servers.</param>
+    private static async Task<ActivitySnapshot> ReadAsync(
+        CheckSession session,
+        ActivitySnapshot view,
+        HashSet<int> poolPids
+    )
+    {
+        var (rows, failure) = await session.QueryAsync(SetupSql);
+        List<(bool IsOwn, string? Wait, string? Text)> samples = [];
+        for (var i = 0; i < SampleCount && failure is null; i++)
+        {
+            (rows, failure) = await session.QueryAsync(ActiveSql);
+            samples.AddRange(
+                rows.Where(row => row.Length == 3).Select(row => (poolPids.Contains(ParseInt(row[0])), row[1], row[2]))
+            );
+        }
+
+        if (failure is null)
+            (rows, failure) = await session.QueryAsync(SessionsSql);
+        if (failure is not null)
+            return view with { Failure = SideConnection.Describe(failure) };
+        var blocked = samples.FindAll(sample => sample is { IsOwn: true, Wait: "Lock" });
+        return view with
+        {
+            MeanActive =
+                (double)samples.Count(sample => sample.Wait is null or "IO" or "LWLock" or "IPC") / SampleCount,
+            MeanBlocked = (double)blocked.Count / SampleCount,
+            TopStatement = FindMostCommon(samples.Where(sample => sample.IsOwn).Select(sample => sample.Text)),
+            TopBlocked = FindMostCommon(blocked.Select(sample => sample.Text)),
+            Backends = rows.Where(row => row.Length == 6)
+                .Select(ParseBackend)
+                .DistinctBy(backend => backend.ProcessId)
+                .ToDictionary(backend => backend.ProcessId),
+        };
+    }
+
+    private static Backend ParseBackend(string?[] row) =>
+        new(
+            ParseInt(row[0]),
+            row[1] ?? "",
+            row[2],
+            TimeSpan.FromSeconds(ParseInt(row[3])),
+            row[2] is null ? null : Fingerprint(row[4]),
+            [.. (row[5] ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(ParseInt)]
+        );
+
+    private static string? FindMostCommon(IEnumerable<string?> texts) =>
+        texts
+            .Select(Fingerprint)
+            .OfType<string>()
+            .GroupBy(fingerprint => fingerprint)
+            .MaxBy(group => group.Count())
+            ?.Key;
+
+    /// <summary>The text without its values, which no screen and no log may show.</summary>
+    private static string? Fingerprint(string? text) =>
+        string.IsNullOrEmpty(text) ? null : StoredFingerprint.FromSql(Encoding.UTF8.GetBytes(text)).Text;
+
+    private static int ParseInt(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+}

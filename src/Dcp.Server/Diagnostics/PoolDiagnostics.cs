@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>
+/// Explains why clients are slow, as problems of their pools. dcp's own stats are always used. The database is asked
+/// only while an operator watches, because the probe takes a connection beyond the pool's size. On the first
+/// reactor, unless a member says otherwise.
+/// </summary>
+internal sealed class PoolDiagnostics(SessionHost host)
+{
+    /// <summary>Limit of concurrent probes. A struggling database may have hundreds of pools.</summary>
+    private const int MaxConcurrentProbes = 4;
+
+    private const long Never = long.MinValue;
+
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The time after an operator's last request for which dcp keeps probing.</summary>
+    private static readonly TimeSpan s_watchDuration = TimeSpan.FromSeconds(10);
+
+    private readonly Reactor _reactor = host.Reactors[0];
+    private readonly ConcurrentDictionary<Pool, PoolMonitor> _monitors = new(concurrencyLevel: 1, capacity: 1);
+    private readonly List<PoolMonitor> _suspects = [];
+    private long _sampledAt = Never;
+    private long _watchedAt = Never;
+
+    private bool IsWatched => IsWithin(Volatile.Read(ref _watchedAt), s_watchDuration);
+
+    /// <summary>The last answer of a pool's database; null if there is no recent one. Any thread.</summary>
+    internal ActivitySnapshot? GetActivity(Pool pool) => _monitors.GetValueOrDefault(pool)?.Activity;
+
+    /// <summary>Records that an operator is watching the problems. Any thread.</summary>
+    internal void Watch() => Volatile.Write(ref _watchedAt, _reactor.Clock.GetTimestamp());
+
+    /// <summary>As <see cref="Watch"/>. The first call also waits for the databases' answers. Any thread.</summary>
+    internal async Task WatchAsync()
+    {
+        var isFirst = !IsWatched;
+        Watch();
+        if (!isFirst)
+            return;
+        TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _reactor.Post(() => started.SetResult(CatchUpAsync()));
+        await await started.Task;
+    }
+
+    /// <summary>Samples all pools once a second. Called a few times a second.</summary>
+    internal void OnHeartbeat()
+    {
+        if (IsWithin(_sampledAt, s_interval))
+            return;
+        _sampledAt = _reactor.Clock.GetTimestamp();
+        host.Pools.FailedLogins.OnHeartbeat();
+        if (host.IsSuspended)
+            return;
+        SamplePools();
+        if (_suspects.Count == 0)
+            return;
+        if (IsWatched)
+            StartProbes();
+        PoolMonitor[] due = [.. _suspects.Where(monitor => IsWatched || monitor.IsDue)];
+        if (due.Length > 0)
+            _ = host.Log.WatchAsync(AnalyzeAsync(due), "diagnosis");
+    }
+
+    private bool IsWithin(long at, TimeSpan time) => at != Never && _reactor.Clock.GetElapsedTime(at) < time;
+
+    private void SamplePools()
+    {
+        foreach (var (pool, monitor) in _monitors)
+        {
+            if (pool.IsRemoved && _monitors.TryRemove(pool, out _))
+                monitor.ResolveProblems();
+        }
+
+        _suspects.Clear();
+        var pools = host.Pools.All;
+        for (var i = 0; i < pools.Count; i++)
+        {
+            if (_monitors.TryGetValue(pools[i], out var monitor))
+                monitor.Sample();
+            else
+                _monitors[pools[i]] = monitor = new PoolMonitor(pools[i]);
+            if (monitor.IsTroubled || monitor.MayBeBlocked)
+                _suspects.Add(monitor);
+        }
+    }
+
+    /// <summary>Starts the probes that are due, first for the pools with the oldest answer.</summary>
+    private void StartProbes()
+    {
+        var free = MaxConcurrentProbes - _monitors.Count(entry => !entry.Value.Probe.IsCompleted);
+        foreach (
+            var monitor in _suspects.Where(entry => entry.NeedsProbe).OrderBy(entry => entry.Activity?.At).Take(free)
+        )
+            monitor.StartProbe();
+    }
+
+    private async Task CatchUpAsync()
+    {
+        if (_suspects.Count == 0 || host.IsSuspended)
+            return;
+        PoolMonitor[] suspects = [.. _suspects];
+        StartProbes();
+        await Task.WhenAll(suspects.Select(monitor => monitor.Probe));
+        await AnalyzeAsync(suspects);
+    }
+
+    private async Task AnalyzeAsync(PoolMonitor[] monitors)
+    {
+        var holders = (await ServerHolder.ReadAllAsync(host)).ToLookup(holder => holder.Pool);
+        foreach (var monitor in monitors)
+            monitor.Analyze(holders);
+    }
+}

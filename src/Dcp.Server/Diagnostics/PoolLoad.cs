@@ -1,0 +1,76 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>The totals and the queue of a pool at one moment. Times are ticks of the clock.</summary>
+/// <param name="MaxWait">The wait of the first client in the queue.</param>
+/// <param name="MaxRequestAge">The age of the oldest request that a server has not answered.</param>
+/// <param name="MaxIdleInTransaction">The age of the oldest last request in a transaction that runs nothing.</param>
+internal readonly record struct PoolLoad(
+    long At,
+    int Waiting,
+    long MaxWait,
+    long MaxRequestAge,
+    long MaxIdleInTransaction,
+    AbandonedRequests Abandoned
+)
+{
+    internal long Transactions { get; private init; }
+
+    internal long WaitTime { get; private init; }
+
+    internal long TransactionTime { get; private init; }
+
+    internal long QueryTime { get; private init; }
+
+    /// <summary>
+    /// Reads a pool without visiting its reactors, so the servers' stats may be slightly out of date. Any thread.
+    /// </summary>
+    internal static PoolLoad From(Pool pool)
+    {
+        var now = pool.Reactors[0].Clock.GetTimestamp();
+        var load = pool.WithLock(state => From(state, now));
+        foreach (var counters in pool.CountersByReactor)
+            load = load with
+            {
+                Transactions = load.Transactions + Volatile.Read(ref counters.Transactions),
+                WaitTime = load.WaitTime + Volatile.Read(ref counters.WaitTime),
+                TransactionTime = load.TransactionTime + Volatile.Read(ref counters.TransactionTime),
+                QueryTime = load.QueryTime + Volatile.Read(ref counters.QueryTime),
+            };
+        return load;
+    }
+
+    private static PoolLoad From(PoolScheduler state, long now)
+    {
+        var (requestAge, idleAge) = (0L, 0L);
+        foreach (var pooled in state.CountInState(ServerState.Active) == 0 ? [] : state.Servers)
+        {
+            if (
+                pooled
+                is not ServerConnection
+                {
+                    State: ServerState.Active,
+                    DedicatedStartup: null,
+                    LinkedClientId: not 0
+                } server
+            )
+                continue;
+            var age = now - Math.Max(server.QuietSince, server.RequestedAt);
+            if (server.Replies.IsBusy)
+                requestAge = Math.Max(requestAge, age);
+            else if (server.Replies.Status != TransactionStatus.Idle)
+                idleAge = Math.Max(idleAge, age);
+        }
+
+        return new PoolLoad(
+            now,
+            state.WaitingCount,
+            now - (state.OldestWaitSince ?? now),
+            requestAge,
+            idleAge,
+            state.Overload.Abandoned
+        );
+    }
+}

@@ -1,0 +1,149 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>
+/// Tracks the symptoms of one pool, and keeps its problems up to date. On the first reactor, except for
+/// <see cref="Activity"/>.
+/// </summary>
+internal sealed class PoolMonitor(Pool pool)
+{
+    /// <summary>Number of samples in a row that begin or end trouble, so that a short burst does neither.</summary>
+    private const int DebounceSamples = 3;
+
+    /// <summary>The time that the stats of a finding cover, and the minimum time between two probes.</summary>
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
+
+    /// <summary>Age at which an answer of the database says nothing about the present.</summary>
+    private static readonly TimeSpan s_maxActivityAge = TimeSpan.FromSeconds(20);
+
+    private readonly PoolTime _time = new(pool.Reactors[0].Clock.TimestampFrequency);
+    private PoolLoad _load = PoolLoad.From(pool);
+
+    /// <summary>
+    /// The samples of the last period, from the one before the symptoms began; null without symptoms.
+    /// </summary>
+    private Queue<PoolLoad>? _recent;
+    private int _troubledSamples;
+    private int _healthySamples;
+    private long? _analyzedAt;
+    private ProblemKind? _cause;
+    private ProblemKind? _effect;
+
+    /// <summary>The kinds that the log has mentioned since the trouble began, as bits.</summary>
+    private int _loggedKinds;
+
+    /// <summary>The last answer of the database; null if there is no recent one. Any thread may read.</summary>
+    internal ActivitySnapshot? Activity { get; private set; }
+
+    /// <summary>The last probe of the database.</summary>
+    internal Task Probe { get; private set; } = Task.CompletedTask;
+
+    /// <summary>The pool has had symptoms for a while, and had them in the last sample.</summary>
+    internal bool IsTroubled => _troubledSamples >= DebounceSamples && _healthySamples == 0;
+
+    /// <summary>The pool has a long statement. Only the database knows whether it waits for a lock.</summary>
+    internal bool MayBeBlocked { get; private set; }
+
+    internal bool NeedsProbe => Probe.IsCompleted && (Activity is null || IsOlderThan(Activity.At, s_period));
+
+    /// <summary>The findings need renewing, although no operator watches them.</summary>
+    internal bool IsDue =>
+        (IsTroubled || _cause is not null) && (_analyzedAt is not { } at || IsOlderThan(at, s_period));
+
+    /// <summary>The pool gets no servers, which is a problem of its own.</summary>
+    private bool IsCutOff =>
+        pool.Set.Log.Problems is var problems
+        && (
+            problems.IsActive(ProblemKind.Login, pool.Name())
+            || problems.IsActive(ProblemKind.Password, pool.Name())
+            || problems.IsActive(ProblemKind.Hosts, pool.Database.Name)
+            || problems.IsActive(ProblemKind.Database, pool.Database.Name)
+        );
+
+    /// <summary>Reads the pool's stats. Called once a second.</summary>
+    internal void Sample()
+    {
+        var before = _load;
+        _load = PoolLoad.From(pool);
+        if (Activity is { } activity && IsOlderThan(activity.At, s_maxActivityAge))
+            Activity = null;
+        Symptoms second = new(before, _load, _time);
+        var isPaused = pool.Database.IsPaused || pool.Set.IsAllPaused;
+        MayBeBlocked = second.HasLongRequest && !isPaused;
+        if (
+            second.HasForgottenTransaction
+            || ((second.HasWaitingClients || second.AbandonedCount > 0) && !isPaused && !IsCutOff)
+        )
+        {
+            (_troubledSamples, _healthySamples) = (_troubledSamples + 1, 0);
+            _recent ??= new([before]);
+        }
+        else if (_troubledSamples < DebounceSamples || ++_healthySamples >= DebounceSamples)
+        {
+            (_troubledSamples, _healthySamples, _recent) = (0, 0, null);
+            if (!MayBeBlocked || _cause != ProblemKind.Lock)
+                ResolveProblems();
+        }
+
+        _recent?.Enqueue(_load);
+        while (_recent is { Count: > 2 } && IsOlderThan(_recent.Peek().At, s_period))
+            _recent.Dequeue();
+    }
+
+    internal void StartProbe() => Probe = pool.Set.Log.WatchAsync(ProbeAsync(), $"{pool.Name()} diagnosis");
+
+    /// <summary>Reports the present findings, and ends the others.</summary>
+    internal void Analyze(ILookup<Pool, ServerHolder> holders)
+    {
+        if (pool.IsRemoved || !(IsTroubled || MayBeBlocked))
+            return;
+        SlowPoolAnalyzer analyzer = new(pool, new Symptoms(_recent?.Peek() ?? _load, _load, _time), holders, Activity);
+        var (cause, isSteady) = (analyzer.FindCause(), _troubledSamples >= DebounceSamples);
+        // The waits of a stall are counted when it ends, and would then look like a pool that is too small.
+        if (_load.Waiting > 0 || cause?.Kind is not (ProblemKind.Pool or ProblemKind.Busy))
+            Report(ref _cause, isSteady || cause?.Kind == ProblemKind.Lock ? cause : null);
+        Report(ref _effect, isSteady ? analyzer.FindOverload() : null);
+        _analyzedAt = _load.At;
+    }
+
+    /// <summary>Ends the pool's problems.</summary>
+    internal void ResolveProblems()
+    {
+        Report(ref _cause, null);
+        Report(ref _effect, null);
+        if (_loggedKinds != 0)
+            pool.Set.Log.Note(Printable.Sanitize($"{pool.Name()}: back to normal"));
+        (_loggedKinds, _analyzedAt) = (0, null);
+    }
+
+    private async Task ProbeAsync() => Activity = await ActivityProbe.RunAsync(pool);
+
+    private bool IsOlderThan(long at, TimeSpan age) => _time.ToTimeSpan(_load.At - at) >= age;
+
+    private void Report(ref ProblemKind? reported, Finding? finding)
+    {
+        var log = pool.Set.Log;
+        var old = reported;
+        reported = finding?.Kind;
+        if (finding is not null)
+        {
+            var (text, advice) = (
+                Printable.Sanitize($"{pool.Name()}: {finding.Text}"),
+                Printable.Sanitize(finding.Advice)
+            );
+            log.Problems.Add(finding.Kind, pool.Name(), text, old == reported ? 0 : 1, advice);
+
+            // A pool on the edge between two causes must not fill the log.
+            var bit = 1 << (int)finding.Kind;
+            if ((_loggedKinds & bit) == 0)
+                log.Warn($"{text} {advice}");
+            _loggedKinds |= bit;
+        }
+
+        if (old is { } kind && kind != reported)
+            log.Problems.Resolve(kind, pool.Name());
+    }
+}

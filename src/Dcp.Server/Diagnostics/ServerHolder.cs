@@ -1,0 +1,88 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Server.Sql;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>A client that has a server, at one moment. Immutable.</summary>
+/// <param name="Pool">The pool of the server.</param>
+/// <param name="Since">The beginning of <paramref name="Use"/>, as a timestamp.</param>
+/// <param name="Duration">The time since then.</param>
+internal sealed record ServerHolder(Pool Pool, long Id, ServerUse Use, long Since, TimeSpan Duration)
+{
+    internal required string Application { get; init; }
+
+    internal required string Address { get; init; }
+
+    /// <summary>The host of the server; null if it is not known.</summary>
+    internal required TargetState? Host { get; init; }
+
+    /// <summary>The server's process in the database.</summary>
+    internal required int ProcessId { get; init; }
+
+    /// <summary>The reason why the client keeps its server between transactions; empty if it does not.</summary>
+    internal required string PinReason { get; init; }
+
+    /// <summary>The client in a sentence, with the number that KILL_CLIENT needs.</summary>
+    internal string Name => Application.Length > 0 ? $"{Application} (client {Id})" : $"client {Id} from {Address}";
+
+    /// <summary><see cref="Use"/> in the words of the console and the page.</summary>
+    internal string State =>
+        Use switch
+        {
+            ServerUse.Running => "running",
+            ServerUse.IdleInTransaction => "idle in transaction",
+            _ => "keeps its server",
+        };
+
+    /// <summary>Reads all clients that have a server. Any thread.</summary>
+    internal static async Task<IReadOnlyList<ServerHolder>> ReadAllAsync(SessionHost host) =>
+        [.. (await host.CollectAsync(From)).OfType<ServerHolder>()];
+
+    /// <summary>Null without a server, and for replication, which never ends. On the session's reactor.</summary>
+    internal static ServerHolder? From(ClientSession session)
+    {
+        if (session.Lease.Server is not { DedicatedStartup: null } server)
+            return null;
+        var use =
+            server.Replies.IsBusy ? ServerUse.Running
+            : session.Lease.IsInTransaction ? ServerUse.IdleInTransaction
+            : session.RetainsServer ? ServerUse.Pinned
+            : ServerUse.Running;
+        var since = session.ActiveSince;
+        return new ServerHolder(
+            server.Pool,
+            session.Id,
+            use,
+            since,
+            session.Reactor.Elapsed(since, session.Reactor.Now)
+        )
+        {
+            Application = session.Parameters["application_name"] ?? "",
+            Address = AddressFormatter.Format(
+                session.Connection.RemoteEndPoint,
+                session.Connection.PeerProcessId,
+                session.Host.Settings.ListenPort
+            ),
+            Host = server.TargetState,
+            ProcessId = server.ProcessId,
+            PinReason =
+                session.Mode == PoolMode.Session
+                    ? "session pooling"
+                    : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
+        };
+    }
+}
+
+/// <summary>The things that a client does with its server.</summary>
+internal enum ServerUse
+{
+    Running,
+    IdleInTransaction,
+
+    /// <summary>The client is in no transaction, and keeps the server for its next one.</summary>
+    Pinned,
+}

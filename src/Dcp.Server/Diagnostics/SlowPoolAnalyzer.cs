@@ -1,0 +1,260 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+using static Dcp.Server.Diagnostics.Finding;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>
+/// Finds the cause of a pool's trouble. It tries the most specific causes first, because each of them also fills the
+/// pool.
+/// </summary>
+/// <param name="allHolders">The clients of all pools that have a server. One of another pool may hold a lock.</param>
+/// <param name="activity">The last answer of the database; null if it was not asked.</param>
+internal sealed class SlowPoolAnalyzer(
+    Pool pool,
+    Symptoms symptoms,
+    ILookup<Pool, ServerHolder> allHolders,
+    ActivitySnapshot? activity
+)
+{
+    private readonly PoolSnapshot _snapshot = pool.Snapshot();
+    private readonly ServerHolder[] _holders = [.. allHolders[pool].OrderBy(holder => holder.Since)];
+
+    /// <summary>The queue in a sentence that begins with a space; empty if no client waits.</summary>
+    private string QueueText =>
+        symptoms.IsQueueing && !symptoms.IsStalled
+            ? $" Clients spend {FormatPercent(symptoms.WaitShare)} of their time waiting for a server connection, "
+                + $"{FormatDuration(symptoms.MeanWait)} per transaction."
+        : symptoms.Now.Waiting > 0
+            ? $" {FormatCount(symptoms.Now.Waiting, "client is", "clients are")} waiting for a server connection, "
+                + $"the oldest for {FormatDuration(symptoms.Time.ToTimeSpan(symptoms.Now.MaxWait))}."
+        : "";
+
+    private string ServersText => Plural.Format(_snapshot.Servers.Count, "server connection");
+
+    /// <summary>The pool is not full, and is opening servers.</summary>
+    private bool IsOpening => _snapshot.Login > 0 && _snapshot.Login >= _snapshot.InUse;
+
+    /// <summary>
+    /// Expensive session state already says why clients wait, unless their transactions take far longer.
+    /// </summary>
+    private bool IsExplained =>
+        pool.Set.Log.Problems.IsActive(ProblemKind.State, pool.Name()) && symptoms.HasShortTransactions;
+
+    /// <summary>The cause; null if there is no problem, or if another one already explains it.</summary>
+    internal Finding? FindCause() =>
+        FindLockHolder()
+        ?? FindIdleTransaction()
+        ?? (
+            symptoms.HasWaitingClients
+                ? FindPinnedServers() ?? FindContention() ?? (IsExplained ? null : DiagnoseCapacity())
+                : null
+        );
+
+    /// <summary>The effect of the cause on clients that do not wait for it to end; null if none gives up.</summary>
+    internal Finding? FindOverload()
+    {
+        if (!symptoms.HasAbandonedWaits)
+            return null;
+        var clientsText = symptoms.Now.Abandoned.Application is { Length: > 0 } name
+            ? $" The last one came from {name}."
+            : "";
+        var (lost, answered) = (symptoms.AbandonedCount / symptoms.Seconds, symptoms.Transactions / symptoms.Seconds);
+        return new Finding(
+            ProblemKind.Overload,
+            $"clients are giving up: {FormatNumber(lost)} requests per second are abandoned after "
+                + $"{FormatDuration(symptoms.MeanAbandonedWait)}, and {FormatNumber(answered)} complete.{clientsText}",
+            "Retries add to the load, so retry less often and use exponential backoff."
+                + (pool.Settings.QueueTimeout > TimeSpan.Zero ? "" : " Set queue_timeout to fail fast.")
+        );
+    }
+
+    private IEnumerable<ServerHolder> GetLongHolders(ServerUse use) =>
+        _holders.Where(holder => holder.Use == use && holder.Duration >= Symptoms.LongThreshold);
+
+    private bool IsHalfOfServers(double count) => count > 0 && count * 2 >= _snapshot.InUse;
+
+    /// <summary>One session holds a lock that statements have waited for long.</summary>
+    private Finding? FindLockHolder()
+    {
+        var waiters = (
+            from holder in GetLongHolders(ServerUse.Running)
+            let backend = activity?.FindBackend(holder)
+            let blocker = backend is null ? null : activity!.FindRootBlocker(backend)
+            where blocker is not null
+            group backend by blocker.Value
+        ).MaxBy(group => group.Count());
+        if (waiters is null)
+            return null;
+        var (clientsText, state, remedy) = DescribeBlocker(waiters.Key, activity!);
+        var example = waiters.First()!.Statement is { } text ? $", such as {Quote(text)}" : "";
+        var count = FormatCount(waiters.Count(), "statement is waiting", "statements are waiting");
+        return new Finding(
+            ProblemKind.Lock,
+            $"{clientsText} holds a lock{state}. {count} for it{example}.{QueueText}",
+            $"{remedy} With lock_timeout, waiting statements fail instead of filling the pool."
+        );
+    }
+
+    /// <summary>The owner of a lock, what it does, and the way to end it.</summary>
+    private (string Owner, string State, string Remedy) DescribeBlocker(int process, ActivitySnapshot snapshot)
+    {
+        if (process == 0)
+            return ("a prepared transaction", "", "Find it in pg_prepared_xacts.");
+        var session = snapshot.Backends.GetValueOrDefault(process);
+        var last = session?.Statement is { } text
+            ? $", {(session.State == "active" ? "executing" : "after")} {Quote(text)}"
+            : "";
+        var client = allHolders
+            .SelectMany(some => some)
+            .FirstOrDefault(one => one.ProcessId == process && ReferenceEquals(one.Host, snapshot.Host));
+        if (client is not null)
+            return (
+                client.Name,
+                $" and has been {(client.Use == ServerUse.Pinned ? "idle" : client.State)} for {FormatDuration(client.Duration)}"
+                    + (snapshot.FindBackend(client)?.Statement is null ? "" : last),
+                $"KILL_CLIENT {client.Id} disconnects it."
+            );
+        return (
+            session is { Application.Length: > 0 }
+                ? $"{session.Application} (backend PID {process})"
+                : $"backend PID {process}",
+            session?.State is { } word ? $" and has been {word} for {FormatDuration(session.Duration)}{last}" : "",
+            $"pg_terminate_backend({process}) terminates it."
+        );
+    }
+
+    /// <summary>
+    /// Idle transactions fill the pool, or one is very old. Without the database's answer, one is also suspected if
+    /// most other statements have hung since it became idle.
+    /// </summary>
+    private Finding? FindIdleTransaction()
+    {
+        ServerHolder[] idle = [.. GetLongHolders(ServerUse.IdleInTransaction)];
+        if (idle is not [var oldest, ..])
+            return null;
+        var stuckCount = GetLongHolders(ServerUse.Running)
+            .Count(holder =>
+                holder.Duration <= oldest.Duration + Symptoms.LongThreshold && activity?.FindBackend(holder) is null
+            );
+        if (
+            oldest.Duration < Symptoms.ForgottenThreshold
+            && !(symptoms.HasWaitingClients && IsHalfOfServers(idle.Length + stuckCount))
+        )
+            return null;
+        var last = activity?.FindBackend(oldest)?.Statement is { } text ? $", after {Quote(text)}" : "";
+        var stuckText = FormatCount(stuckCount, "statement has", "statements have");
+        return new Finding(
+            ProblemKind.Transaction,
+            $"{oldest.Name} has been idle in transaction for {FormatDuration(oldest.Duration)}{last}."
+                + (idle.Length > 1 ? $" Idle transactions hold {idle.Length} of {_snapshot.InUse} connections." : "")
+                + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
+                + QueueText,
+            $"KILL_CLIENT {oldest.Id} disconnects it. End transactions sooner, or set idle_transaction_timeout."
+        );
+    }
+
+    private Finding? FindPinnedServers()
+    {
+        var pinned = Array.FindAll(_holders, holder => holder.PinReason.Length > 0);
+        if (!IsHalfOfServers(pinned.Length) || IsOpening)
+            return null;
+        var largestGroup = pinned
+            .GroupBy(holder => (holder.Application, holder.PinReason))
+            .MaxBy(group => group.Count())!;
+        var clientsText =
+            largestGroup.Count() > 1 && largestGroup.Key.Application.Length > 0
+                ? $"{largestGroup.Key.Application} holds {largestGroup.Count()}"
+                : $"{largestGroup.First().Name} holds one";
+        return new Finding(
+            ProblemKind.Pinned,
+            $"clients are pinned to {pinned.Length} of {ServersText}. {clientsText} ({largestGroup.Key.PinReason}).{QueueText}",
+            pool.Settings.PoolMode == PoolMode.Session
+                ? "Set pool_mode = transaction, or raise pool_size to the number of clients."
+                : "Release that state sooner, or set pinned_idle_timeout. SHOW HOLDERS lists the clients."
+        );
+    }
+
+    /// <summary>
+    /// Many short transactions need the same rows: a quarter of the servers wait, and more than work.
+    /// </summary>
+    private Finding? FindContention() =>
+        activity is { TopBlocked: { } statement }
+        && IsHalfOfServers(2 * activity.MeanBlocked)
+        && activity.MeanBlocked >= activity.MeanActive
+            ? new Finding(
+                ProblemKind.Lock,
+                $"transactions are waiting for each other's locks: on average {FormatNumber(activity.MeanBlocked)} of {ServersText}, "
+                    + $"most often in {Quote(statement)}.{QueueText}",
+                "A larger pool will not help. Update contended rows last in a transaction, or spread the updates."
+            )
+            : null;
+
+    private Finding DiagnoseCapacity()
+    {
+        if (IsOpening)
+            return new Finding(
+                ProblemKind.Pool,
+                $"the database is slow to accept new connections.{QueueText}",
+                "Check the entry's host and port with 'dcp check --ask'. min_pool_size keeps connections open."
+            );
+        if (
+            (pool.Size == 0 || _snapshot.Servers.Count < pool.Size)
+            && SideConnection.FindReachedLimit(pool) is { } limit
+        )
+            return new Finding(
+                ProblemKind.Pool,
+                $"{limit.SettingName} = {limit.Max} has been reached, and this pool has {ServersText}.{QueueText}",
+                "Raise the limit if the database can handle more connections."
+            );
+        return activity is { Failure: null }
+            ? DiagnoseDatabaseLoad(activity)
+            : new Finding(
+                ProblemKind.Pool,
+                $"the pool is full with {ServersText}.{QueueText}{DescribeTopUsers(null)}",
+                "Raise pool_size if the database has spare cores. "
+                    + (
+                        activity is null
+                            ? "Run SHOW PROBLEMS to check its load."
+                            : $"dcp cannot query it: {activity.Failure}."
+                    )
+            );
+    }
+
+    /// <summary>Without the number of cores, the database counts as busy if most servers work in it.</summary>
+    private Finding DiagnoseDatabaseLoad(ActivitySnapshot snapshot)
+    {
+        var cores = pool.Database.Config.AutoPoolCores;
+        var evidence =
+            $"on average {FormatNumber(snapshot.MeanActive)} statements are using CPU or disk"
+            + $"{(cores > 0 ? $", on {Plural.Format(cores, "core")}" : "")}.{QueueText}{DescribeTopUsers(snapshot.TopStatement)}";
+        if (cores > 0 ? snapshot.MeanActive >= cores : snapshot.MeanActive * 2 >= _snapshot.Servers.Count)
+            return new Finding(
+                ProblemKind.Busy,
+                $"the database is busy: {evidence}",
+                "Optimize the statements, or send fewer. A larger pool "
+                    + (cores > 0 ? "will not help." : "helps only if the database has more cores than that.")
+            );
+        var idle = symptoms.IdleShare;
+        return new Finding(
+            ProblemKind.Pool,
+            $"the pool is too small with {ServersText}, and the database has spare capacity: {evidence}"
+                + (idle >= 0.5 ? $" Transactions are idle for {FormatPercent(idle)} of their time." : ""),
+            pool.AutoSizer is null
+                ? "Raise pool_size, or set it to auto."
+                : "The pool is sized automatically. SHOW POOL_SIZES shows whether it has reached its limit."
+        );
+    }
+
+    /// <summary>The application with most servers and the top statement, as far as they are known.</summary>
+    private string DescribeTopUsers(string? statement)
+    {
+        var largestGroup = _holders.GroupBy(holder => holder.Application).MaxBy(group => group.Count());
+        return (
+                largestGroup is { Key.Length: > 0 }
+                    ? $" {largestGroup.Key} holds {Plural.Format(largestGroup.Count(), "connection")}."
+                    : ""
+            ) + (statement is null ? "" : $" The top statement is {Quote(statement)}.");
+    }
+}

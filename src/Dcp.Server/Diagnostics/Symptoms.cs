@@ -1,0 +1,63 @@
+using Dcp.Server.Pools;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>The signs of trouble in a pool between two moments.</summary>
+internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime Time)
+{
+    /// <summary>Number of clients that have to give up. A single Ctrl-C is no overload.</summary>
+    private const int MinAbandoned = 3;
+
+    /// <summary>A statement or a pause that lasts this long may hold others up.</summary>
+    internal static readonly TimeSpan LongThreshold = TimeSpan.FromSeconds(2);
+
+    /// <summary>An idle transaction of this age is a problem even if no client waits. It holds back VACUUM.</summary>
+    internal static readonly TimeSpan ForgottenThreshold = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan s_shortTransaction = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan s_longWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_noticeableWait = TimeSpan.FromMilliseconds(1);
+
+    /// <summary>The first client has waited long.</summary>
+    internal bool IsStalled => Time.ToTimeSpan(Now.MaxWait) >= s_longWait;
+
+    /// <summary>
+    /// Waiting takes at least half of the clients' time, and on average a client is in the queue. Less than that is
+    /// normal in a pool of the right size.
+    /// </summary>
+    internal bool IsQueueing => WaitShare >= 0.5 && WaitTime >= Now.At - Before.At && MeanWait >= s_noticeableWait;
+
+    internal bool HasWaitingClients => IsStalled || IsQueueing || HasAbandonedWaits;
+
+    internal bool HasAbandonedWaits => AbandonedCount >= MinAbandoned;
+
+    internal bool HasLongRequest => Time.ToTimeSpan(Now.MaxRequestAge) >= LongThreshold;
+
+    internal bool HasForgottenTransaction => Time.ToTimeSpan(Now.MaxIdleInTransaction) >= ForgottenThreshold;
+
+    /// <summary>On average, a transaction takes no longer than a few of dcp's own probes.</summary>
+    internal bool HasShortTransactions =>
+        Time.ToTimeSpan(TransactionTime / Math.Max(1, Transactions)) <= s_shortTransaction;
+
+    internal double WaitShare => WaitTime <= 0 ? 0 : (double)WaitTime / (WaitTime + TransactionTime);
+
+    internal TimeSpan MeanWait => Time.ToTimeSpan(WaitTime / Math.Max(1, Transactions));
+
+    /// <summary>The share of the transactions' time in which their servers ran nothing.</summary>
+    internal double IdleShare =>
+        TransactionTime <= 0 ? 0 : Math.Max(0, 1 - ((double)(Now.QueryTime - Before.QueryTime) / TransactionTime));
+
+    internal long Transactions => Now.Transactions - Before.Transactions;
+
+    internal long AbandonedCount => Now.Abandoned.Count - Before.Abandoned.Count;
+
+    /// <summary>The mean wait of the clients that gave up.</summary>
+    internal TimeSpan MeanAbandonedWait =>
+        Time.ToTimeSpan((Now.Abandoned.TotalWait - Before.Abandoned.TotalWait) / Math.Max(1, AbandonedCount));
+
+    internal double Seconds => Math.Max(0.001, Time.ToTimeSpan(Now.At - Before.At).TotalSeconds);
+
+    private long WaitTime => Now.WaitTime - Before.WaitTime;
+
+    private long TransactionTime => Now.TransactionTime - Before.TransactionTime;
+}

@@ -1,0 +1,93 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Reads the configuration again when one of its files has changed (file_check_period). Useful for mounted files, as in
+/// Kubernetes, where no one sends RELOAD.
+/// </summary>
+internal sealed class ConfigFileWatcher(Pooler pooler)
+{
+    private string? _loadedState;
+    private string? _lastState;
+    private long _checkedAt;
+    private Task _check = Task.CompletedTask;
+
+    /// <summary>Notes the state of the files at the start, so that no later change counts as already loaded.</summary>
+    internal void Initialize()
+    {
+        if (pooler.Host.Settings.FileCheckPeriod != TimeSpan.Zero)
+            Check();
+    }
+
+    /// <summary>Checks the files if it is time. On the first reactor, called regularly.</summary>
+    internal void OnHeartbeat(Reactor reactor)
+    {
+        var period = pooler.Host.Settings.FileCheckPeriod;
+        if (period == TimeSpan.Zero || !_check.IsCompleted || reactor.Elapsed(_checkedAt, reactor.Now) < period)
+            return;
+        _checkedAt = reactor.Now;
+        _check = Task.Run(Check);
+    }
+
+    /// <summary>
+    /// Checks the files. A change is applied when nothing has changed since the previous check, because the files are
+    /// then complete.
+    /// </summary>
+    private void Check()
+    {
+        var before = _lastState;
+        _lastState = string.Join('\n', GetFiles(pooler.Host.Registry.Config).Select(Describe));
+        _loadedState ??= _lastState;
+        if (_lastState == _loadedState || _lastState != before)
+            return;
+        _loadedState = _lastState;
+        pooler.Log.Note("configuration files have changed, re-reading config");
+        pooler.Reload();
+    }
+
+    private static IEnumerable<string> GetFiles(DcpConfig config)
+    {
+        var settings = config.Pooler;
+        string?[] named =
+        [
+            settings.AuthFile,
+            // Included even if the files were missing and could not be read.
+            settings.AuthHbaFile,
+            settings.AuthIdentFile,
+            settings.PeerKey?.File,
+            settings.ClientTlsCertFile,
+            settings.ClientTlsKeyFile,
+            settings.ClientTlsCaFile,
+            settings.ServerTlsCertFile,
+            settings.ServerTlsKeyFile,
+            settings.ServerTlsCaFile,
+            config.Web?.TlsCertFile,
+            config.Web?.TlsKeyFile,
+        ];
+        return config
+            .Files.Concat(config.Hba.Files)
+            .Concat(named.OfType<string>().Where(name => name.Length > 0))
+            .Distinct();
+    }
+
+    /// <summary>
+    /// Describes the state of the file that a link leads to, because the link itself may stay the same.
+    /// </summary>
+    private static string Describe(string path)
+    {
+        try
+        {
+            FileInfo file = new(path);
+            var target = file.ResolveLinkTarget(returnFinalTarget: true) ?? file;
+            return target is FileInfo { Exists: true } there
+                ? $"{path} {there.LastWriteTimeUtc.Ticks} {there.Length}"
+                : $"{path} {target.LastWriteTimeUtc.Ticks}";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return $"{path} -";
+        }
+    }
+}

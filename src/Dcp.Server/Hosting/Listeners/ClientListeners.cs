@@ -1,0 +1,139 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// The listeners for <c>listen_addr</c> and the Unix socket. An address that is not available at the start is tried
+/// again until it is. A Unix socket whose file was deleted gets a new one. Any thread.
+/// </summary>
+internal sealed class ClientListeners(
+    Transport transport,
+    PoolerLog log,
+    Func<PoolerSettings> settings,
+    Action<Connection> accept
+)
+{
+    /// <summary>Only one caller at a time opens or closes listeners.</summary>
+    private readonly SerialQueue _queue = new();
+    private readonly Dictionary<string, EndPoint> _desired = [];
+    private readonly HashSet<string> _unlinked = [];
+    private OpenListener[] _open = [];
+    private bool _hasUnresolvedNames;
+
+    internal IEnumerable<Listener> All => Volatile.Read(ref _open).Select(opened => opened.Listener);
+
+    /// <param name="deferAccept">The listeners accept no clients before <see cref="Listener.Start"/>.</param>
+    /// <exception cref="SocketException">A required address is not available.</exception>
+    internal async Task StartAsync(bool deferAccept, ListenFailures failures)
+    {
+        var activated = ActivatedSockets.Adopt();
+        if (activated.Count == 0)
+            await ResolveAsync(failures);
+
+        // Sockets from the service manager are its own responsibility.
+        foreach (var endPoint in activated.Concat(_desired.Values))
+            Listen(endPoint, failures, deferAccept);
+    }
+
+    /// <summary>Permanently closes these listeners. Connected clients stay.</summary>
+    /// <param name="keepSockets">Another process continues to use the sockets.</param>
+    internal Task CloseAsync(Func<Listener, bool> filter, bool keepSockets) =>
+        _queue.RunAsync(async () =>
+        {
+            foreach (var (name, listener) in _open.Where(opened => filter(opened.Listener)))
+            {
+                _desired.Remove(name);
+                await (keepSockets ? listener.HandOffAsync() : listener.UnbindAsync());
+            }
+
+            // Missing addresses are not tried again either.
+            foreach (var name in _desired.Keys.Except(_open.Select(opened => opened.Name)).ToArray())
+                _desired.Remove(name);
+            _hasUnresolvedNames = false;
+        });
+
+    /// <summary>Opens missing listeners.</summary>
+    internal Task RepairAsync() =>
+        _queue.RunAsync(async () =>
+        {
+            ListenFailures failures = new(isStrict: false, isTakeover: false, _ => { })
+            {
+                Problems = log.Problems,
+                IsRunning = true,
+            };
+            if (_hasUnresolvedNames)
+                await ResolveAsync(failures);
+            await CloseUnlinkedAsync();
+            foreach (var name in _desired.Keys.Except(_open.Select(opened => opened.Name)).ToArray())
+                Listen(_desired[name], failures, deferAccept: false);
+        });
+
+    /// <summary>
+    /// Closes a Unix socket whose file is gone, as no client can connect any more. The file has to be missing twice,
+    /// because a process that was taken over removes it at its end, and it is then restored.
+    /// </summary>
+    private async Task CloseUnlinkedAsync()
+    {
+        foreach (var (name, listener) in _open)
+        {
+            if (!_desired.ContainsKey(name) || !IsUnlinked(listener))
+            {
+                _unlinked.Remove(name);
+            }
+            else if (!_unlinked.Add(name))
+            {
+                log.Warn($"{name} was deleted, recreating it");
+                await listener.HandOffAsync();
+                Volatile.Write(ref _open, [.. _open.Where(other => other.Listener != listener)]);
+                _unlinked.Remove(name);
+            }
+        }
+    }
+
+    private async Task ResolveAsync(ListenFailures failures)
+    {
+        foreach (var endPoint in await ListenAddresses.GetEndPointsAsync(settings(), failures))
+            _desired.TryAdd(InheritedSockets.GetKey(endPoint), endPoint);
+        _hasUnresolvedNames = failures.HasUnresolvedNames;
+    }
+
+    /// <summary>A listener is missing, or has a file that may be missing.</summary>
+    internal bool MayNeedRepair =>
+        _hasUnresolvedNames
+        || _desired.Count > _open.Length
+        || Array.Exists(_open, opened => opened.Listener.LocalEndPoint is UnixDomainSocketEndPoint);
+
+    internal static bool IsUnlinked(Listener listener) =>
+        listener.LocalEndPoint is UnixDomainSocketEndPoint endPoint
+        && endPoint.ToString() is { Length: > 0 } path
+        && path[0] is not ('\0' or '@')
+        && !File.Exists(path);
+
+    private void Listen(EndPoint endPoint, ListenFailures failures, bool deferAccept)
+    {
+        try
+        {
+            var options = InheritedSockets.Apply(endPoint, Pooler.ListenOptions(settings())) with
+            {
+                StartsPaused = deferAccept,
+                UsesReserve = endPoint is UnixDomainSocketEndPoint,
+            };
+            var listener = transport.Listen(endPoint, options, accept);
+            var name = InheritedSockets.GetKey(endPoint);
+            Volatile.Write(ref _open, [.. _open, new OpenListener(name, listener)]);
+            _ = log.Problems.Resolve(ProblemKind.Listen, name);
+            log.Listening($"{listener.LocalEndPoint}");
+        }
+        catch (SocketException exception)
+        {
+            failures.Add(endPoint, exception);
+        }
+    }
+
+    /// <param name="Name">The name of the configured address. The operating system may have chosen the port.</param>
+    private readonly record struct OpenListener(string Name, Listener Listener);
+}

@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Takeover;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Listening sockets that a supervisor keeps, and passes to each process that it starts. An environment variable has
+/// their numbers. Also sockets of a process that is taken over, and those that change their owner. Any thread.
+/// </summary>
+internal static class InheritedSockets
+{
+    internal const string Variable = "DCP_LISTEN";
+
+    private static readonly Lock s_lock = new();
+
+    /// <summary>Those whose files belong to this process.</summary>
+    private static readonly HashSet<string> s_takenOver = [];
+    private static readonly Dictionary<string, int> s_byAddress = Parse(Environment.GetEnvironmentVariable(Variable));
+
+    /// <summary>
+    /// Adds a socket of the process that is being taken over. It now belongs to this process, or still to the service
+    /// manager.
+    /// </summary>
+    internal static void TakeOver(ITakeoverReceiver from, (string GetKey, int Descriptor) listener)
+    {
+        if (from.ActivatedSockets.Contains(listener.GetKey))
+            ActivatedSockets.Add(listener.Descriptor);
+        else
+            TakeOver(listener.GetKey, listener.Descriptor);
+    }
+
+    /// <summary>Adds a socket of the process that is being taken over. Its file now belongs to this process.</summary>
+    internal static void TakeOver(string name, int descriptor)
+    {
+        lock (s_lock)
+        {
+            s_byAddress[name] = descriptor;
+            s_takenOver.Add(name);
+        }
+    }
+
+    /// <summary>
+    /// Closes a listener of this process and keeps its socket for the next one with the same address, so that no client
+    /// is refused in between.
+    /// </summary>
+    internal static ValueTask LeaveOpenAsync(Listener listener)
+    {
+        if (
+            listener.Descriptor is not { } descriptor
+            || DescriptorChannel.Duplicate(descriptor) is not (>= 0 and var copy)
+        )
+            return listener.UnbindAsync();
+        TakeOver(GetKey(listener.LocalEndPoint), copy);
+        return listener.HandOffAsync();
+    }
+
+    /// <summary>
+    /// Closes sockets of the process that is being taken over at which this process does not listen. Clients would wait
+    /// there without an answer.
+    /// </summary>
+    internal static void CloseUnused()
+    {
+        lock (s_lock)
+        {
+            foreach (var name in s_takenOver)
+            {
+                if (s_byAddress.Remove(name, out var descriptor))
+                    DescriptorChannel.Close(descriptor);
+            }
+
+            s_takenOver.Clear();
+        }
+    }
+
+    /// <summary>Adds a socket that another process has opened and keeps.</summary>
+    internal static void Add(EndPoint endPoint, int descriptor)
+    {
+        lock (s_lock)
+            s_byAddress[GetKey(endPoint)] = descriptor;
+    }
+
+    /// <summary>
+    /// Adds the existing socket for this address to <paramref name="settings"/>, if there is one. Each is used only
+    /// once: the listener closes it at its end, and its number may then belong to another file.
+    /// </summary>
+    internal static ListenSettings Apply(EndPoint endPoint, ListenSettings settings)
+    {
+        var name = GetKey(endPoint);
+        lock (s_lock)
+        {
+            return settings with
+            {
+                Descriptor = s_byAddress.Remove(name, out var descriptor) ? descriptor : null,
+                OwnsFile = s_takenOver.Remove(name),
+            };
+        }
+    }
+
+    /// <summary>Writes the sockets, one per line: <c>7=0.0.0.0:6432</c>. <see cref="Parse"/> reads them.</summary>
+    internal static string Serialize(IEnumerable<(EndPoint EndPoint, int Descriptor)> sockets) =>
+        string.Join('\n', sockets.Select(socket => $"{socket.Descriptor}={GetKey(socket.EndPoint)}"));
+
+    internal static Dictionary<string, int> Parse(string? text)
+    {
+        Dictionary<string, int> sockets = [];
+        foreach (var line in (text ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var at = line.IndexOf('=', StringComparison.Ordinal);
+            if (
+                at > 0
+                && int.TryParse(line.AsSpan(0, at), NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor)
+            )
+                sockets[line[(at + 1)..]] = descriptor;
+        }
+
+        return sockets;
+    }
+
+    internal static string GetKey(EndPoint endPoint) => endPoint.ToString() ?? "";
+}

@@ -1,0 +1,115 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Frontends;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Hosting;
+
+/// <param name="At">Its place in the file.</param>
+/// <param name="GetSettings">How to listen. Throws if the group of Unix sockets does not exist.</param>
+/// <param name="FindAsync">Finds its addresses. Names that cannot be resolved are lost.</param>
+internal sealed record ListenOwner(
+    Position At,
+    Func<ListenSettings> GetSettings,
+    Func<ListenFailures, Task<IReadOnlyList<EndPoint>>> FindAsync
+);
+
+/// <summary>Finds the addresses to listen on.</summary>
+internal static class ListenAddresses
+{
+    /// <summary>The owners of addresses: dcp itself, frontends, and databases with addresses of their own.</summary>
+    internal static IEnumerable<ListenOwner> GetOwners(DcpConfig config)
+    {
+        var at = config.SettingPositions.GetValueOrDefault(
+            "listen_addr",
+            new Position(config.Pooler.ConfFile ?? "", 0)
+        );
+        yield return new ListenOwner(at, DefaultSettings, failures => GetEndPointsAsync(config.Pooler, failures));
+        foreach (var frontend in config.Frontends)
+            yield return new ListenOwner(
+                frontend.At,
+                () => Frontend.GetListenOptions(frontend),
+                failures => ExtraListeners.ResolveAsync(Frontend.FormatTitle(frontend), frontend.Binds, failures)
+            );
+        foreach (var (bind, names) in config.Addresses)
+            yield return new ListenOwner(names.Owners[0].At, DefaultSettings, failures =>
+                ExtraListeners.ResolveAsync(names.Title, [bind], failures)
+            );
+
+        ListenSettings DefaultSettings() => Pooler.ListenOptions(config.Pooler);
+    }
+
+    /// <summary>The addresses for <c>*</c>. A host may have no IPv6.</summary>
+    internal static IReadOnlyList<IPAddress> Any { get; } =
+        Socket.OSSupportsIPv6 ? [IPAddress.Any, IPAddress.IPv6Any] : [IPAddress.Any];
+
+    /// <summary>The addresses of listen_addr, listen_port and unix_socket_dir.</summary>
+    /// <param name="failures">Receives names that cannot be resolved, and addresses that occur twice.</param>
+    internal static async Task<IReadOnlyList<EndPoint>> GetEndPointsAsync(
+        PoolerSettings settings,
+        ListenFailures failures
+    )
+    {
+        List<EndPoint> endPoints = [];
+        foreach (var name in settings.ListenAddr.Names)
+        {
+            if (name == "*")
+            {
+                foreach (var any in Any)
+                    Add(name, any);
+            }
+            else if (IPAddress.TryParse(name, out var address))
+            {
+                Add(name, address);
+            }
+            else
+            {
+                foreach (var resolved in await ResolveAsync(name, failures))
+                    Add(name, resolved);
+            }
+        }
+
+        if (settings.UnixSocketDir.Length > 0)
+        {
+            var path = Target.GetSocketPath(settings.UnixSocketDir, settings.ListenPort);
+            endPoints.Add(new UnixDomainSocketEndPoint(path.StartsWith('@') ? '\0' + path[1..] : path));
+        }
+
+        return endPoints;
+
+        void Add(string name, IPAddress address)
+        {
+            IPEndPoint endPoint = new(address, settings.ListenPort);
+            if (endPoints.Contains(endPoint))
+                failures.Add(SocketError.AddressAlreadyInUse, $"listen_addr \"{name}\": {endPoint} is listed twice");
+            else
+                endPoints.Add(endPoint);
+        }
+    }
+
+    /// <summary>
+    /// The reason why an address is not available. For a Unix socket without its directory, the system's own error
+    /// would mention a wrong address.
+    /// </summary>
+    internal static string DescribeFailure(EndPoint endPoint, SocketException exception) =>
+        endPoint is UnixDomainSocketEndPoint
+        && Path.GetDirectoryName(endPoint.ToString()) is { Length: > 0 } directory
+        && !Directory.Exists(directory)
+            ? $"directory {directory} does not exist"
+            : exception.Message;
+
+    private static async Task<IEnumerable<IPAddress>> ResolveAsync(string name, ListenFailures failures)
+    {
+        try
+        {
+            return (await NameLookup.GetAddressesAsync(name)).Distinct();
+        }
+        catch (SocketException exception)
+        {
+            failures.AddUnresolvedName(exception, name, $"listen_addr \"{name}\": {exception.Message}");
+            return [];
+        }
+    }
+}

@@ -1,0 +1,237 @@
+using System.Globalization;
+using System.Text;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+using Microsoft.Extensions.Logging;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Writes each log line directly to stderr and to logfile, in PgBouncer's format, <c>2026-01-31 12:00:00.123 UTC [pid]
+/// LEVEL text</c>, or as a JSON object (<see cref="JsonLine"/>). A line break in a message is followed by a tab, so
+/// that events can be distinguished. Other control characters are written as <c>\x1b</c>, because clients choose names,
+/// and a terminal would interpret them. Any thread; none waits for a disk or a reader (<see cref="LogSink"/>).
+/// </summary>
+internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObserver, ILogOutput
+{
+    private static readonly byte[] s_process = Encoding.ASCII.GetBytes($" UTC [{Environment.ProcessId}] ");
+
+    private readonly TimeProvider _clock;
+    private readonly LogFormat _format;
+    private readonly LogSink? _everyLine;
+    private readonly LogSink _stderr;
+    private readonly bool _keepsFileOpen;
+    private volatile LogSink? _file;
+
+    /// <summary>The file before a change of the setting. If its last lines are lost, that is no problem now.</summary>
+    private volatile LogSink? _previousFile;
+    private volatile bool _isSyslogLost;
+
+    /// <param name="toStderr">If false, stderr only gets problems of the log itself.</param>
+    /// <param name="file">If the file cannot be opened, stderr gets the reason, and later lines try again.</param>
+    /// <param name="keepsFileOpen">If false, the file is opened for each line.</param>
+    internal LineLoggerProvider(
+        TimeProvider clock,
+        bool toStderr,
+        string? file,
+        LogFormat format = LogFormat.Text,
+        bool keepsFileOpen = true
+    )
+    {
+        _clock = clock;
+        _format = format;
+        Problems = new Problems(clock);
+        _stderr = new LogSink(new LogFileWriter(null), this);
+        _everyLine = toStderr ? _stderr : null;
+        _keepsFileOpen = keepsFileOpen;
+        _file = Open(file);
+    }
+
+    public Problems Problems { get; }
+
+    /// <summary>The system's log, which also gets the lines; null for none.</summary>
+    internal Syslog? Syslog
+    {
+        get => Volatile.Read(ref _syslog);
+        init => _syslog = value;
+    }
+
+    private Syslog? _syslog;
+
+    /// <summary>
+    /// The log level: 0 for LOG and above, 1 for DEBUG, 2 for NOISE. At the start, the command line may raise it.
+    /// </summary>
+    internal int Verbose { get; set; }
+
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) =>
+        logLevel switch
+        {
+            LogLevel.Trace => Verbose >= 2,
+            LogLevel.Debug => Verbose >= 1,
+            _ => true,
+        };
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (!IsEnabled(logLevel))
+            return;
+        var message = formatter(state, exception);
+        var text = Sanitize(exception is null ? message : $"{message}: {exception}");
+        var now = _clock.GetUtcNow();
+        var line =
+            _format == LogFormat.Json
+                ? JsonLine.Format(now, GetLevelName(logLevel), eventId.Id, message, state, exception)
+                : FormatTextLine(now, logLevel, text);
+        var isRoutine = eventId.Id is PoolerLog.LoginEvent or PoolerLog.CloseEvent;
+        _everyLine?.Write(line, isRoutine);
+        _file?.Write(line, isRoutine);
+        SendToSyslog(logLevel, now, text);
+    }
+
+    public void Reopen() => _file?.Reopen();
+
+    /// <summary>One caller at a time.</summary>
+    /// <inheritdoc/>
+    public void Configure(PoolerSettings before, PoolerSettings now)
+    {
+        if (now.Verbose != before.Verbose)
+            Verbose = now.Verbose;
+        var (file, syslog) = (_file, Syslog);
+        if (now.LogFile != (file?.Name ?? ""))
+        {
+            _file = Open(now.LogFile);
+            _previousFile = file;
+            file?.Dispose();
+            _ = Problems.Resolve(ProblemKind.Log, file?.Name ?? "");
+        }
+
+        (string, string)? name = now.Syslog ? (now.SyslogIdent, now.SyslogFacility) : null;
+        if (name == syslog?.Name)
+            return;
+        Volatile.Write(ref _syslog, name is var (ident, facility) ? new Syslog(ident, facility) : null);
+        syslog?.Dispose();
+        _ = Problems.Resolve(ProblemKind.Log, "syslog");
+    }
+
+    private LogSink? Open(string? file)
+    {
+        if (string.IsNullOrEmpty(file))
+            return null;
+        LogSink opened = new(new LogFileWriter(file, isBrief: !_keepsFileOpen), this);
+        opened.Reopen();
+        _stderr.Flush();
+        return opened;
+    }
+
+    /// <summary>Waits a short time until all lines are written.</summary>
+    internal void Flush()
+    {
+        _file?.Flush();
+        _stderr.Flush();
+    }
+
+    public void Dispose()
+    {
+        _file?.Dispose();
+        _stderr.Dispose();
+        Syslog?.Dispose();
+    }
+
+    byte[] ILogSinkObserver.FormatLine(string text) => FormatLine(_clock.GetUtcNow(), text);
+
+    void ILogSinkObserver.OnLinesLost(LogSink sink, string text, int lines)
+    {
+        if (sink == _previousFile || !Problems.Add(ProblemKind.Log, sink.Name, text, lines))
+            return;
+        var now = _clock.GetUtcNow();
+        var line = FormatLine(now, text);
+        if (sink != _stderr)
+            _stderr.Write(line);
+        else
+            _file?.Write(line);
+        SendToSyslog(LogLevel.Warning, now, text);
+    }
+
+    void ILogSinkObserver.OnRecovered(LogSink sink) => Problems.Resolve(ProblemKind.Log, sink.Name);
+
+    private void SendToSyslog(LogLevel level, DateTimeOffset now, string text)
+    {
+        if (Syslog is not { } syslog)
+            return;
+        var reason = syslog.Write(level, now, text);
+        if (syslog != Syslog)
+            return; // SET or RELOAD has just replaced it.
+        if (reason is not null)
+        {
+            _isSyslogLost = true;
+            _ = Problems.Add(ProblemKind.Log, "syslog", $"cannot write the log to syslog: {reason}");
+        }
+        else if (_isSyslogLost)
+        {
+            _isSyslogLost = false;
+            _ = Problems.Resolve(ProblemKind.Log, "syslog");
+        }
+    }
+
+    private byte[] FormatLine(DateTimeOffset now, string text) =>
+        _format == LogFormat.Json
+            ? JsonLine.Format(now, GetLevelName(LogLevel.Warning), 0, text, null, null)
+            : FormatTextLine(now, LogLevel.Warning, text);
+
+    /// <summary>Each login has two of these, so it avoids custom formats, which are interpreted each time.</summary>
+    private static byte[] FormatTextLine(DateTimeOffset now, LogLevel level, string text)
+    {
+        Span<byte> iso = stackalloc byte[32];
+        now.UtcDateTime.TryFormat(iso, out _, "O", CultureInfo.InvariantCulture);
+        iso["yyyy-MM-dd".Length] = (byte)' ';
+        var time = iso[.."yyyy-MM-dd HH:mm:ss.fff".Length];
+        var rest = string.Concat(GetLevelName(level), " ", text.Replace("\n", "\n\t", StringComparison.Ordinal), "\n");
+        var head = time.Length + s_process.Length;
+        var line = new byte[head + Encoding.UTF8.GetByteCount(rest)];
+        time.CopyTo(line);
+        s_process.CopyTo(line, time.Length);
+        Encoding.UTF8.GetBytes(rest, line.AsSpan(head));
+        return line;
+    }
+
+    private static string Sanitize(string text)
+    {
+        if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+            return text;
+        StringBuilder? clean = null;
+        for (var i = 0; i < text.Length; i++)
+        {
+            var isUnsafe = char.IsControl(text[i]) && text[i] is not ('\n' or '\t');
+            if (isUnsafe)
+                clean ??= new StringBuilder(text, 0, i, text.Length + 16);
+            if (isUnsafe)
+                clean!.Append(CultureInfo.InvariantCulture, $"\\x{(int)text[i]:x2}");
+            else
+                clean?.Append(text[i]);
+        }
+
+        return clean?.ToString() ?? text;
+    }
+
+    private static string GetLevelName(LogLevel level) =>
+        level switch
+        {
+            LogLevel.Critical => "FATAL",
+            LogLevel.Error => "ERROR",
+            LogLevel.Warning => "WARNING",
+            LogLevel.Debug => "DEBUG",
+            LogLevel.Trace => "NOISE",
+            _ => "LOG",
+        };
+}

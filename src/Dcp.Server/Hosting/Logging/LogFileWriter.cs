@@ -1,0 +1,129 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Standard error or a file. Every write goes to the end of the file, even if other processes write to it (O_APPEND),
+/// because two processes share the log during a takeover. Calls block as long as the disk or the reader does. One
+/// thread.
+/// </summary>
+/// <param name="path">The file; null for standard error.</param>
+/// <param name="isBrief">The file is only open while lines are written, so that it can be moved away.</param>
+internal sealed partial class LogFileWriter(string? path, bool isBrief = false) : IDisposable
+{
+    private const int StandardError = 2;
+    private const int WriteOnly = 1;
+    private const int Create = 0x40;
+    private const int Append = 0x400;
+    private const int CloseOnExec = 0x80000;
+    private const int Mode = 0x1A4;
+    private const int Interrupted = 4;
+    private const int TryAgain = 11;
+    private const short Writable = 4;
+
+    private SafeFileHandle? _file = path is null ? new SafeFileHandle(StandardError, ownsHandle: false) : null;
+    private bool _hasPartialLine;
+
+    internal string Name => path ?? "standard error";
+
+    internal bool IsOpen => _file is not null;
+
+    /// <summary>The file has to be opened, perhaps again.</summary>
+    internal bool IsStale { get; private set; } = path is not null;
+
+    /// <summary>
+    /// Opens the file again, because it may have been moved. Until that succeeds, the old file is used.
+    /// </summary>
+    /// <exception cref="IOException">The file cannot be opened. Each later write tries again.</exception>
+    internal void Reopen()
+    {
+        if (path is null)
+            return;
+        IsStale = true;
+        var file = OpenFile(path, WriteOnly | Create | Append | CloseOnExec, Mode);
+        if (file.IsInvalid)
+            throw new IOException($"cannot open {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
+        _file?.Dispose();
+        _file = file;
+        IsStale = false;
+        _hasPartialLine = false;
+    }
+
+    /// <summary>Writes whole lines.</summary>
+    /// <param name="written">The number of their bytes that were written, also after an exception.</param>
+    /// <exception cref="IOException">The lines were not written, or only in part.</exception>
+    internal void Write(ReadOnlySpan<byte> lines, out int written)
+    {
+        written = 0;
+        if (IsStale)
+        {
+            try
+            {
+                Reopen();
+            }
+            catch (IOException) when (_file is not null)
+            {
+                // The old file is used until then.
+            }
+        }
+
+        if (_hasPartialLine)
+            WriteAll("\n"u8, out _);
+        _hasPartialLine = false;
+        WriteAll(lines, out written);
+        if (!isBrief)
+            return;
+        Dispose();
+        (_file, IsStale) = (null, true);
+    }
+
+    public void Dispose() => _file?.Dispose();
+
+    private void WriteAll(ReadOnlySpan<byte> bytes, out int written)
+    {
+        for (written = 0; written < bytes.Length; )
+        {
+            var count = WriteSome(_file!, bytes[written..], bytes.Length - written);
+            if (count > 0)
+            {
+                written += (int)count;
+                continue;
+            }
+
+            switch (Marshal.GetLastPInvokeError())
+            {
+                case Interrupted:
+                    break;
+                case TryAgain:
+                    // Another process may have made the shared standard error non-blocking.
+                    LogPollFd pollEntry = new(StandardError, Writable);
+                    _ = Wait(ref pollEntry, 1, -1);
+                    break;
+                default:
+                    _hasPartialLine |= written > 0 && bytes[written - 1] != '\n';
+                    throw new IOException($"cannot write to {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
+            }
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial SafeFileHandle OpenFile(string path, int flags, int mode);
+
+    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial nint WriteSome(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count);
+
+    [LibraryImport("libc", EntryPoint = "poll")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Wait(ref LogPollFd pollEntry, nuint count, int milliseconds);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly struct LogPollFd(int descriptor, short events)
+    {
+        public readonly int Descriptor = descriptor;
+        public readonly short Events = events;
+        public readonly short ReturnedEvents;
+    }
+}

@@ -1,0 +1,255 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// One destination of the log, with a thread of its own for writing. So a full disk or a blocked reader delays nothing
+/// else. A line is dropped and counted if it cannot be written, or if too many are waiting. The next successful line is
+/// preceded by one with the number of missing lines. Any thread.
+/// </summary>
+internal sealed class LogSink : IDisposable
+{
+    /// <summary>Limit of waiting lines in bytes, enough for some thousand lines.</summary>
+    private const int MaxQueuedBytes = 1 << 20;
+
+    /// <summary>Limit for several lines in one write. A pipe does not mix that much with another process's.</summary>
+    private const int MaxWriteSize = 4096;
+
+    /// <summary>
+    /// Time after a write for which routine lines are collected. Waking the thread for each would be a fifth of the
+    /// cost of a login.
+    /// </summary>
+    private static readonly TimeSpan s_linger = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Time until the next attempt while lines are missing, if there is no new line before.</summary>
+    private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Limit for the time that callers wait for the file to be opened, or for the last lines at the end.
+    /// </summary>
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
+
+    private readonly object _lock = new();
+    private readonly LogFileWriter _target;
+    private readonly ILogSinkObserver _observer;
+    private readonly ArrayBufferWriter<byte> _batch = new(MaxWriteSize);
+    private List<byte[]> _queue = [];
+    private int _queuedBytes;
+    private long _lostLines;
+    private string _reason = "";
+    private volatile bool _isFailing;
+    private bool _isWriting;
+    private bool _isAsleep;
+
+    /// <summary>The waiting lines have to be written without lingering.</summary>
+    private bool _isUrgent;
+    private bool _mustReopen;
+    private bool _hasEnded;
+
+    /// <param name="target">The destination, which belongs to this object from now on.</param>
+    internal LogSink(LogFileWriter target, ILogSinkObserver observer)
+    {
+        _target = target;
+        _observer = observer;
+        new Thread(Run) { Name = "dcp-log", IsBackground = true }.Start();
+    }
+
+    internal string Name => _target.Name;
+
+    /// <summary>Writes a line. Does not block.</summary>
+    /// <param name="isRoutine">The line may wait a moment for others.</param>
+    internal void Write(byte[] line, bool isRoutine = false)
+    {
+        lock (_lock)
+        {
+            if (_hasEnded)
+                return;
+            if (_queuedBytes + line.Length <= MaxQueuedBytes)
+            {
+                _queue.Add(line);
+                _queuedBytes += line.Length;
+                if (_isAsleep || (!isRoutine && !_isUrgent))
+                    Wake();
+                return;
+            }
+        }
+
+        RecordLoss($"{Name} is not accepting log lines");
+    }
+
+    /// <summary>Opens the file again, and waits a short time for that.</summary>
+    internal void Reopen()
+    {
+        lock (_lock)
+        {
+            _mustReopen = true;
+            Wake();
+            WaitUntil(() => !_mustReopen);
+        }
+    }
+
+    /// <summary>Waits a short time until all lines are written.</summary>
+    internal void Flush()
+    {
+        lock (_lock)
+        {
+            Wake();
+            WaitUntil(() => _queue.Count == 0 && !_isWriting);
+        }
+    }
+
+    /// <summary>Writes the waiting lines, if that is possible in a short time.</summary>
+    public void Dispose()
+    {
+        lock (_lock)
+        {
+            _hasEnded = true;
+            Flush();
+        }
+    }
+
+    /// <summary>Called under the lock.</summary>
+    private void Wake()
+    {
+        (_isUrgent, _isAsleep) = (true, false);
+        Monitor.PulseAll(_lock);
+    }
+
+    /// <summary>Called under the lock.</summary>
+    private void WaitUntil(Func<bool> condition)
+    {
+        for (var startedAt = Stopwatch.GetTimestamp(); !condition(); )
+        {
+            var left = s_timeout - Stopwatch.GetElapsedTime(startedAt);
+            if (left <= TimeSpan.Zero || !Monitor.Wait(_lock, left))
+                return;
+        }
+    }
+
+    private void Run()
+    {
+        List<byte[]> lines = [];
+        while (TryDequeue(ref lines, out var mustReopen))
+        {
+            if (mustReopen)
+                TryReopen();
+            WriteInBatches(CollectionsMarshal.AsSpan(lines));
+            lines.Clear();
+        }
+
+        if (Interlocked.Read(ref _lostLines) > 0)
+            TryWrite([]);
+        _target.Dispose();
+    }
+
+    /// <summary>The next lines. False at the end.</summary>
+    private bool TryDequeue(ref List<byte[]> lines, out bool mustReopen)
+    {
+        lock (_lock)
+        {
+            _isWriting = false;
+            Monitor.PulseAll(_lock);
+            if (!_isUrgent && !_hasEnded)
+                Monitor.Wait(_lock, s_linger);
+            while (_queue.Count == 0 && !_mustReopen && !_hasEnded)
+            {
+                _isAsleep = true;
+                if (!Monitor.Wait(_lock, _isFailing ? s_retryInterval : Timeout.InfiniteTimeSpan))
+                    break;
+            }
+
+            mustReopen = _mustReopen;
+            if (_hasEnded && _queue.Count == 0)
+                return false;
+            (_isWriting, _isAsleep, _isUrgent) = (true, false, false);
+            (lines, _queue) = (_queue, lines);
+            _queuedBytes = 0;
+            return true;
+        }
+    }
+
+    private void WriteInBatches(ReadOnlySpan<byte[]> lines)
+    {
+        do
+        {
+            var (count, bytes) = (0, 0);
+            while (count < lines.Length && (count == 0 || bytes + lines[count].Length <= MaxWriteSize))
+                bytes += lines[count++].Length;
+            TryWrite(lines[..count]);
+            lines = lines[count..];
+        } while (!lines.IsEmpty);
+    }
+
+    private void TryReopen()
+    {
+        try
+        {
+            _target.Reopen();
+        }
+#pragma warning disable CA1031 // No problem of the log may end the service.
+        catch (Exception exception)
+#pragma warning restore CA1031
+        {
+            _isFailing = true;
+            if (_target.IsOpen)
+            {
+                var text = $"{exception.Message}; logging continues in the old file until then";
+                _observer.OnLinesLost(this, text, 0);
+                TryWrite([_observer.FormatLine(text)]);
+            }
+            else
+            {
+                _observer.OnLinesLost(this, exception.Message, 0);
+            }
+        }
+
+        lock (_lock)
+        {
+            _mustReopen = false;
+            Monitor.PulseAll(_lock);
+        }
+    }
+
+    /// <param name="lines">Empty if there is no new line, but perhaps an earlier loss to report.</param>
+    private void TryWrite(ReadOnlySpan<byte[]> lines)
+    {
+        _batch.ResetWrittenCount();
+        foreach (var line in lines)
+            _batch.Write(line);
+        var written = 0;
+        var lostLines = Interlocked.Read(ref _lostLines);
+        try
+        {
+            if (lostLines > 0)
+            {
+                var text = $"log lines lost here: {lostLines} ({_reason})";
+                _target.Write(_observer.FormatLine(text), out _);
+                Interlocked.Add(ref _lostLines, -lostLines);
+            }
+
+            _target.Write(_batch.WrittenSpan, out written);
+            if (!_isFailing || _target is { IsStale: true, IsOpen: true })
+                return;
+            _isFailing = false;
+            _observer.OnRecovered(this);
+        }
+#pragma warning disable CA1031 // For the same reason.
+        catch (Exception exception)
+#pragma warning restore CA1031
+        {
+            while (!lines.IsEmpty && (written -= lines[0].Length) >= 0)
+                lines = lines[1..];
+            RecordLoss(exception.Message, lines.Length);
+        }
+    }
+
+    private void RecordLoss(string reason, int lines = 1)
+    {
+        _reason = reason;
+        _isFailing = true;
+        Interlocked.Add(ref _lostLines, lines);
+        _observer.OnLinesLost(this, reason, lines);
+    }
+}

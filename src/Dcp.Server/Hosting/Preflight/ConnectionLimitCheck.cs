@@ -1,0 +1,76 @@
+using System.Globalization;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Secrets;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Compares the number of connections that the pools of all databases can open to one server with the server's limit.
+/// </summary>
+internal static class ConnectionLimitCheck
+{
+    /// <summary>PostgreSQL's default, without the connections reserved for superusers.</summary>
+    private const int DefaultLimit = 97;
+
+    /// <summary>Number of connections for ordinary users.</summary>
+    private const string Sql = """
+        SELECT sum(CASE name WHEN 'max_connections' THEN setting::int ELSE -setting::int END)
+        FROM pg_catalog.pg_settings
+        WHERE name IN ('max_connections', 'superuser_reserved_connections', 'reserved_connections')
+        """;
+
+    /// <param name="queriesDatabases">Log in to the servers of entries with a user and a password, and query their
+    /// limit.</param>
+    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, bool queriesDatabases)
+    {
+        List<ConfigProblem> problems = [];
+        foreach (var group in HostGroup.CreateAll(config))
+        {
+            if (group.Entries.Any(entry => !entry.Dialect.HasActivityViews))
+                continue;
+            var (allowed, reason) = queriesDatabases ? await QueryLimitAsync(config, group) : (null, null);
+            if (reason is not null)
+                Add(ProblemSeverity.Note, $"could not read max_connections from {group.Name}: {reason}");
+            var pools = group.CountMaxConnections(config);
+            var limit = group.GetLimit(config.Pooler);
+            var max = limit > 0 && (pools is null || pools > limit) ? limit : pools;
+            if (max <= (allowed ?? DefaultLimit))
+                continue;
+            var count = max?.ToString(CultureInfo.InvariantCulture) ?? "any number of";
+            var entries = group.Entries.Count == 1 ? "1 entry" : $"{group.Entries.Count} entries";
+            var text = $"{group.Name}: the pools of {entries} may open {count} connections, assuming one user each";
+            if (allowed is { } known)
+                Add(ProblemSeverity.Warning, $"{text}; the server allows {known}: set max_host_connections = {known}");
+            else
+                Add(
+                    ProblemSeverity.Note,
+                    $"{text}; if the server's max_connections is lower, set max_host_connections"
+                        + " ('dcp check --ask' queries the server)"
+                );
+
+            void Add(ProblemSeverity severity, string message) =>
+                problems.Add(new ConfigProblem(severity, group.Entries[0].At.File, group.Entries[0].At.Line, message));
+        }
+
+        return problems;
+    }
+
+    private static async Task<(int? Allowed, string? Reason)> QueryLimitAsync(DcpConfig config, HostGroup group)
+    {
+        if (group.Entries.FirstOrDefault(HasPassword) is not { } loginEntry)
+            return (null, "none of its entries has a user with a password");
+        var (result, reason, _) = await DirectLogin.RunAsync(config, loginEntry, (client, cancellation) =>
+            client.QueryAsync(Sql, cancellation)
+        );
+        return result?.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var allowed)
+            ? (allowed, null)
+            : (null, reason ?? "the result is not a number");
+
+        bool HasPassword(DatabaseConfig entry) =>
+            entry.User is { } user
+            && (
+                entry.PasswordSource.IsSet
+                || (entry.Password ?? config.Secrets.Find(user))?.Kind == StoredSecretKind.Plain
+            );
+    }
+}

@@ -1,0 +1,192 @@
+using Dcp.Client;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Secrets;
+using Dcp.Server.Config.Validation;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+using Outcome = Dcp.Server.Hosting.DirectLogin.Outcome<string?>;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Tries the logins that clients would cause, and auth_query. An entry that no client could use is an error, and so is
+/// a user of auth_file that can use no entry.
+/// </summary>
+internal sealed class LoginCheck(DcpConfig config)
+{
+    /// <summary>Limit of logins. A file may have thousands of entries and users.</summary>
+    private const int MaxLogins = 200;
+
+    private readonly ProblemList _problems = new();
+    private readonly Dictionary<(string Entry, string User), Outcome> _tried = [];
+    private readonly HashSet<string> _unreachable = [];
+    private readonly HashSet<(string Entry, string User, string Query)> _queries = [];
+    private readonly HashSet<string> _failed = [];
+    private bool _isTruncated;
+
+    /// <summary>Users of the console often have no role in the database, so they come last.</summary>
+    private readonly string[] _users = config.Pooler.AuthType is AuthType.Pam or AuthType.Ldap
+        ? []
+        : [.. config.Secrets.Names.OrderBy(user => IsConsoleUser(config, user))];
+
+    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config)
+    {
+        LoginCheck check = new(config);
+        DatabaseConfig[] entries = [.. config.Entries.Where(entry => CanTry(config, entry))];
+        foreach (var entry in entries)
+            await check.CheckEntryAsync(entry);
+        if (check._failed.Count == 0 && entries.Length == config.Entries.Count())
+            await check.CheckUsersAsync(entries);
+        if (check._isTruncated)
+            check._problems.Note(entries[0].At, $"only {MaxLogins} logins were tried");
+        return check._problems.ToList();
+    }
+
+    internal static bool IsConsoleUser(DcpConfig config, string user) =>
+        config.Pooler.AdminUsers.Contains(user) || config.Pooler.StatsUsers.Contains(user);
+
+    /// <summary>The others are already reported without a connection.</summary>
+    private static bool CanTry(DcpConfig config, DatabaseConfig entry) =>
+        entry.Targets.All(target => target.Host.Length > 0) && !LoopChecks.IsLoop(config, entry);
+
+    private async Task CheckEntryAsync(DatabaseConfig entry)
+    {
+        var authUser = (entry.AuthUser ?? config.Pooler.AuthUser) is { Length: > 0 } name ? name : null;
+        if (authUser is not null)
+            await CheckQueryAsync(entry, authUser);
+        if (entry.User is { } forced)
+        {
+            if (await TryLoginAsync(entry, forced) is { } outcome)
+                Fail(entry, $"user \"{forced}\" cannot log in: {DescribeFailure(outcome, forced)}");
+            return;
+        }
+
+        string? first = null;
+        foreach (var user in _users)
+        {
+            if (await TryLoginAsync(entry, user) is not { } outcome)
+                return;
+            first ??= $"user \"{user}\" cannot log in: {DescribeFailure(outcome, user)}";
+        }
+
+        if (first is not null && authUser is null)
+            Fail(entry, _users.Length > 1 ? $"{first}; the other users in auth_file fail too" : first);
+        else if (first is null)
+            // The users are unknown, and any answer shows that a host is there.
+            await TryLoginAsync(entry, authUser ?? "dcp");
+    }
+
+    /// <summary>A user may be meant for one entry only, so one success is enough.</summary>
+    private async Task CheckUsersAsync(DatabaseConfig[] entries)
+    {
+        var candidates = Array.FindAll(entries, entry => entry.User is null);
+        foreach (var user in _users.Where(user => candidates.Length > 0 && !IsConsoleUser(config, user)))
+        {
+            Outcome? outcome = null;
+            foreach (var entry in candidates)
+            {
+                if ((outcome = await TryLoginAsync(entry, user)) is null)
+                    break;
+            }
+
+            // With user=, an entry needs no role of the client's name.
+            if (outcome is { } last)
+                _problems.Add(
+                    candidates.Length == entries.Length ? ProblemSeverity.Error : ProblemSeverity.Warning,
+                    candidates[^1].At,
+                    $"database \"{candidates[^1].Name}\": user \"{user}\" cannot log in: {DescribeFailure(last, user)}"
+                );
+        }
+    }
+
+    private async Task CheckQueryAsync(DatabaseConfig entry, string authUser)
+    {
+        var query = entry.AuthQuery ?? config.Pooler.AuthQuery;
+        var authDatabase = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
+            ? config.FindDatabase(name)
+            : entry;
+        if (
+            authDatabase is null
+            || !CanTry(config, authDatabase)
+            || !_queries.Add((authDatabase.Name, authUser, query))
+        )
+            return;
+        if (await TryLoginAsync(authDatabase, authUser, hasKeys: false) is { } rejection)
+        {
+            Fail(entry, $"auth_user \"{authUser}\" cannot log in: {DescribeFailure(rejection, authUser)}");
+            return;
+        }
+
+        // A function that is only in the clients' databases cannot be tried without knowing one.
+        if (_tried.GetValueOrDefault((authDatabase.Name, authUser)) is not { IsReachable: true, Reason: null })
+            return;
+        var (fault, reason, _) = await DirectLogin.RunAsync(config, authDatabase, RunAuthQueryAsync, authUser);
+        if (fault is not null && DirectLogin.IsWildcard(authDatabase))
+            _problems.Warning(entry.At, $"database \"{entry.Name}\": auth_query fails in database postgres: {fault}");
+        else if ((fault ?? reason) is { } text)
+            Fail(entry, $"auth_query fails: {text}");
+
+        async Task<string?> RunAuthQueryAsync(SimpleQueryClient client, CancellationToken cancellation)
+        {
+            try
+            {
+                await client.QueryAsync($"PREPARE dcp_check AS {query}", cancellation);
+                var result = await client.QueryAsync($"EXECUTE dcp_check({Quote.Literal(authUser)})", cancellation);
+                return result.Columns.Count == 2 ? null : $"expected 2 columns, not {result.Columns.Count}";
+            }
+            catch (ServerErrorException error)
+            {
+                return error.Message;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Logs in, and returns the refusal. Null after a success, if the result says nothing about clients, or if the
+    /// hosts are unreachable, which is reported here.
+    /// </summary>
+    /// <param name="hasKeys">A client's own login could supply the keys for a SCRAM secret.</param>
+    private async Task<Outcome?> TryLoginAsync(DatabaseConfig entry, string user, bool hasKeys = true)
+    {
+        var hosts = string.Join(',', entry.Targets);
+        if (!_tried.TryGetValue((entry.Name, user), out var outcome))
+        {
+            _isTruncated |= _tried.Count >= MaxLogins;
+            if (_isTruncated || _unreachable.Contains(hosts))
+                return null;
+            outcome = await DirectLogin.RunAsync(config, entry, (_, _) => Task.FromResult<string?>(null), user);
+            _tried[(entry.Name, user)] = outcome;
+        }
+
+        if (!outcome.IsReachable && _unreachable.Add(hosts))
+        {
+            _failed.Add(entry.Name);
+            _problems.Error(entry.At, $"database \"{entry.Name}\" is not reachable: {outcome.Reason}");
+        }
+
+        var needsKeys =
+            outcome is { SqlState: null }
+            && hasKeys
+            && entry.Password is null
+            && !entry.PasswordSource.IsSet
+            && config.Secrets.Find(user)?.Kind == StoredSecretKind.ScramSha256;
+        // The name of the database was a guess, or a virtual cluster is missing in the login.
+        var isGuess =
+            (DirectLogin.IsWildcard(entry) && outcome.SqlState is not (null or SqlState.InvalidPassword))
+            || entry.Cluster is not null
+            || entry.VirtualClusters.Names.Count > 0;
+        return outcome is { IsReachable: true, Reason: not null } && !needsKeys && !isGuess ? outcome : null;
+    }
+
+    private string DescribeFailure(Outcome outcome, string user) =>
+        !outcome.LacksPassword ? outcome.Reason!
+        : config.Secrets.Find(user) is { IsEmpty: false }
+            ? "its password hash does not match the database's authentication method; use the plain-text password"
+        : $"no password for {user}; add it to auth_file";
+
+    private void Fail(DatabaseConfig entry, string text)
+    {
+        _failed.Add(entry.Name);
+        _problems.Error(entry.At, $"database \"{entry.Name}\": {text}");
+    }
+}

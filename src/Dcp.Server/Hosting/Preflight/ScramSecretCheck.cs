@@ -1,0 +1,71 @@
+using Dcp.Server.Config;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Finds SCRAM secrets in auth_file that are not the database's own. Such a user logs in to dcp, but dcp cannot log in
+/// to the database: the client's keys fit only the salt of the secret in the file.
+/// </summary>
+internal static class ScramSecretCheck
+{
+    /// <summary>Limit of users for each database server. Each one takes a connection.</summary>
+    private const int MaxUsers = 200;
+
+    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config)
+    {
+        List<(string User, ScramVerifier Secret)> secrets = [];
+        foreach (var user in config.Secrets.Names)
+        {
+            if (ScramVerifier.TryParse(config.Secrets.Find(user)!.Text, out var secret))
+                secrets.Add((user, secret));
+        }
+
+        ProblemList all = new();
+        foreach (var group in HostGroup.CreateAll(config))
+        {
+            if (group.Entries.FirstOrDefault(LogsInAsClient) is not { } entry)
+                continue;
+            EntryProblems problems = new(all, entry.At, group.Name);
+            List<(string User, string Reason)> unknown = [];
+            foreach (var (user, secret) in secrets.Take(MaxUsers))
+            {
+                var (challenge, reason, isReachable) = await DirectLogin.GetChallengeAsync(config, entry, user);
+                if (reason is not null)
+                    unknown.Add((user, reason));
+                if (!isReachable)
+                    break;
+                if (challenge is not null && !Matches(secret, challenge))
+                    Report(config, user, problems);
+            }
+
+            if (unknown is [var first, ..])
+                problems.Note($"could not verify all secrets in auth_file: user \"{first.User}\": {first.Reason}");
+            else if (secrets.Count > MaxUsers)
+                problems.Note($"only {MaxUsers} secrets in auth_file were verified");
+        }
+
+        return all.ToList();
+    }
+
+    private static bool LogsInAsClient(DatabaseConfig entry) => entry is { User: null, PasswordSource.IsSet: false };
+
+    private static bool Matches(ScramVerifier secret, string challenge) =>
+        challenge.Split(',') is [_, var salt, var iterations, ..]
+        && salt == $"s={Convert.ToBase64String(secret.Salt)}"
+        && iterations == $"i={secret.Iterations}";
+
+    private static void Report(DcpConfig config, string user, EntryProblems problems)
+    {
+        var text =
+            $"user \"{user}\" cannot log in: the role does not exist, or its SCRAM secret differs from auth_file; "
+            + "copy rolpassword from pg_authid, or use the plain-text password";
+        // Users of the console often have no role in the database. Others may be meant for another entry.
+        if (LoginCheck.IsConsoleUser(config, user))
+            problems.Note(text);
+        else if (config.Entries.All(LogsInAsClient) && HostGroup.CreateAll(config).Count == 1)
+            problems.Error(text);
+        else
+            problems.Warning(text);
+    }
+}

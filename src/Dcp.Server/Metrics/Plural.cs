@@ -1,7 +1,0 @@
-namespace Dcp.Server.Metrics;
-
-/// <summary>Formats a number with its noun for the log: <c>1 client</c>, <c>2 clients</c>.</summary>
-internal static class Plural
-{
-    internal static string Of(long count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
-}

@@ -1,0 +1,307 @@
+using System.Net;
+using System.Security.Cryptography;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Notifications;
+
+/// <summary>
+/// Listens at one address of a database for all its clients, over one connection. That is opened when the first client
+/// needs it, and closed a while after the last one has left. The hub lives on one reactor, where its members must be
+/// used, unless they say otherwise.
+/// </summary>
+internal sealed partial class ListenHub
+{
+    private const string SetupSql =
+        "SELECT pg_catalog.set_config(name,'0',false) FROM pg_catalog.pg_settings WHERE name IN ('idle_session_timeout','statement_timeout')";
+
+    private static readonly TimeSpan s_lingerTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The encoding of channel names. Names other than ASCII are only distinguished in UTF8, and cannot be used with
+    /// other encodings.
+    /// </summary>
+    private static System.Text.Encoding ChannelEncoding => System.Text.Encoding.UTF8;
+
+    private readonly EndPoint _endPoint;
+    private readonly Signal _signal;
+    private readonly Dictionary<string, HashSet<Subscription>> _subscribers = new(StringComparer.Ordinal);
+    private readonly List<ChannelHandover> _handovers = [];
+    private readonly NotificationDispatcher _dispatcher;
+    private bool _isRunning;
+    private long? _failedAt;
+    private long? _unusedSince;
+
+    /// <param name="endPoint">The database's address.</param>
+    /// <param name="encoding">The client_encoding of the clients.</param>
+    /// <param name="reactor">The hub's reactor.</param>
+    /// <param name="reactors">The reactors of the clients.</param>
+    internal ListenHub(EndPoint endPoint, string encoding, Reactor reactor, IReadOnlyList<Reactor> reactors)
+    {
+        _endPoint = endPoint;
+        Encoding = encoding;
+        _signal = new Signal(reactor);
+        _dispatcher = new NotificationDispatcher(reactors);
+    }
+
+    /// <summary>
+    /// The channel of the markers that separate a client's server from this connection. Its name is a secret of the
+    /// process. Any thread.
+    /// </summary>
+    internal string MarkerChannel { get; } = $"dcp_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}";
+
+    /// <summary>The client_encoding of the notifications. Any thread.</summary>
+    internal string Encoding { get; }
+
+    private Reactor Reactor => _signal.Reactor;
+
+    /// <summary>
+    /// Listens to the channels of <paramref name="handover"/>, over a connection of <paramref name="pool"/> if there is
+    /// none yet. Then sets <see cref="ChannelHandover.IsReceiving"/> or <see cref="ChannelHandover.HasFailed"/>. Any
+    /// thread.
+    /// </summary>
+    internal void Subscribe(ChannelHandover handover, Pool pool) =>
+        Reactor.Post(() =>
+        {
+            _handovers.Add(handover);
+            _signal.Set();
+            if (_isRunning)
+                return;
+            _isRunning = true;
+            _ = pool.Set.Log.WatchAsync(RunAsync(pool), $"{pool.Database.Name}: listening");
+        });
+
+    /// <summary>Records that a client does not listen to these channels any more. Any thread.</summary>
+    internal void Unsubscribe(Subscription subscription, ChannelSet channels) =>
+        Reactor.Post(() =>
+        {
+            foreach (var channel in channels.Names)
+                Remove(subscription, channel);
+            _signal.Set();
+        });
+
+    /// <summary>Cancels a handover. Any thread.</summary>
+    internal void Cancel(ChannelHandover handover) =>
+        Reactor.Post(() =>
+        {
+            _handovers.Remove(handover);
+            foreach (var channel in handover.Channels.Names)
+                Remove(handover.Subscription, channel);
+            _signal.Set();
+        });
+
+    private async Task RunAsync(Pool pool)
+    {
+        var reason = "could not connect";
+        try
+        {
+            if (_failedAt is { } failedAt && Reactor.Elapsed(failedAt, Reactor.Clock.GetTimestamp()) < s_retryDelay)
+                return;
+            var server = await ServerActivator.OpenListeningAsync(pool, _endPoint, Encoding, Reactor);
+            _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
+            if (server is null)
+                return;
+            _database = pool.Database.Config.DbName;
+            reason = await ListenAsync(server);
+        }
+        finally
+        {
+            EndSubscriptions(reason);
+            _isRunning = false;
+        }
+    }
+
+    /// <summary>
+    /// Listens until the connection is lost or not needed. Returns the reason for the end; the connection is then
+    /// closed.
+    /// </summary>
+    private async Task<string> ListenAsync(ServerConnection server)
+    {
+        HashSet<string> activeChannels = new(StringComparer.Ordinal);
+        var reason = "internal error";
+        try
+        {
+            var outcome = await ListenAsync(
+                server,
+                activeChannels,
+                $"{SetupSql};LISTEN {Quote.Identifier(MarkerChannel)}"
+            );
+            while (outcome is null)
+            {
+                if (await MoveAsync(server, activeChannels) is { } next)
+                {
+                    server.Pool.Discard(server, server.CloseReason!);
+                    server = next;
+                }
+
+                outcome = await ListenAsync(server, activeChannels, "");
+            }
+
+            reason = outcome;
+        }
+        finally
+        {
+            server.Pool.Discard(server, reason);
+        }
+
+        return reason;
+    }
+
+    /// <summary>Listens on this connection. Null if it has to be replaced by another one.</summary>
+    /// <param name="server">The connection.</param>
+    /// <param name="activeChannels">The channels that the connection listens to.</param>
+    /// <param name="sql">The first query for it.</param>
+    private async Task<string?> ListenAsync(ServerConnection server, HashSet<string> activeChannels, string sql)
+    {
+        server.OnNotification = OnNotification;
+        server.Owner = _signal;
+        while (true)
+        {
+            if (sql.Length > 0 && await ServerQuery.RunAsync(server, sql) is { } error)
+                return error.Message;
+            var reason = AsyncMessages.Drain(server);
+            _dispatcher.Send();
+            if (reason is not null)
+                return reason;
+            if (!server.Connection!.IsAlive)
+                return ServerConnection.CrashedMessage;
+            sql = BuildListenSql(activeChannels);
+            if (sql.Length > 0)
+                continue;
+            AcknowledgeHandovers();
+            if (server.CloseReason is { } needed)
+            {
+                if (!CanMove(server))
+                    return needed;
+                if (ShouldMove(server))
+                    return null;
+            }
+
+            if (IsUnused())
+                return "no client listens";
+            await _signal.WaitAsync();
+        }
+    }
+
+    /// <summary>The SQL that makes the connection listen to exactly the channels that clients want.</summary>
+    private string BuildListenSql(HashSet<string> activeChannels)
+    {
+        var current = ChannelSet.From(activeChannels);
+        var required = ChannelSet.From(
+            _subscribers.Keys.Concat(_handovers.SelectMany(handover => handover.Channels.Names))
+        );
+        if (current.Matches(required))
+            return "";
+        activeChannels.Clear();
+        activeChannels.UnionWith(required.Names);
+        // Not UNLISTEN *, because that would also end the marks.
+        return current.GetDiffSql(required);
+    }
+
+    /// <summary>
+    /// Tells waiting handovers that all their channels are received, so that they can continue to their markers.
+    /// </summary>
+    private void AcknowledgeHandovers()
+    {
+        foreach (var handover in _handovers)
+        {
+            if (handover.IsAcknowledged)
+                continue;
+            handover.IsAcknowledged = true;
+            handover.Subscription.Reactor.Post(() =>
+            {
+                handover.IsReceiving = true;
+                handover.Signal.Set();
+            });
+        }
+    }
+
+    private void OnNotification(ReadOnlySpan<byte> body)
+    {
+        if (!NotificationMessage.TryParse(body, out var message))
+            return;
+        var channel = ChannelEncoding.GetString(message.Channel);
+        if (channel == MarkerChannel)
+        {
+            OnMarker(ChannelEncoding.GetString(message.Payload));
+        }
+        else if (_subscribers.TryGetValue(channel, out var subscriptions))
+        {
+            var notification = SharedNotification.Create(channel, body);
+            foreach (var subscription in subscriptions)
+                _dispatcher.Add(subscription, notification);
+        }
+    }
+
+    /// <summary>Handles a marker. From here on, the client gets its notifications from this connection.</summary>
+    private void OnMarker(string token)
+    {
+        if (_handovers.Find(handover => handover.Token == token) is not { } handover)
+            return;
+        _handovers.Remove(handover);
+        foreach (var channel in handover.Channels.Names)
+        {
+            if (!_subscribers.TryGetValue(channel, out var subscriptions))
+                _subscribers[channel] = subscriptions = [];
+            subscriptions.Add(handover.Subscription);
+        }
+
+        _dispatcher.Add(handover);
+    }
+
+    private void Remove(Subscription subscription, string channel)
+    {
+        if (!_subscribers.TryGetValue(channel, out var subscriptions))
+            return;
+        subscriptions.Remove(subscription);
+        if (subscriptions.Count == 0)
+            _subscribers.Remove(channel);
+    }
+
+    private bool IsUnused()
+    {
+        if (_subscribers.Count > 0 || _handovers.Count > 0)
+        {
+            _unusedSince = null;
+            return false;
+        }
+
+        var now = Reactor.Clock.GetTimestamp();
+        if (_unusedSince is { } since)
+            return Reactor.Elapsed(since, now) >= s_lingerTime;
+        _unusedSince = now;
+        Reactor.Schedule(s_lingerTime, _signal.Set);
+        return false;
+    }
+
+    /// <summary>Ends all subscriptions, and tells every client.</summary>
+    private void EndSubscriptions(string reason)
+    {
+        _dispatcher.Send();
+        _unusedSince = null;
+        foreach (var subscription in _subscribers.Values.SelectMany(all => all).Distinct())
+        {
+            subscription.Reactor.Post(() =>
+                subscription.End(
+                    SqlState.AdminShutdown,
+                    $"the shared LISTEN connection was closed ({reason}): notifications may have been lost"
+                )
+            );
+        }
+
+        foreach (var handover in _handovers)
+        {
+            handover.Subscription.Reactor.Post(() =>
+            {
+                handover.HasFailed = true;
+                handover.Signal.Set();
+            });
+        }
+
+        _subscribers.Clear();
+        _handovers.Clear();
+    }
+}

@@ -1,0 +1,328 @@
+using System.Buffers.Binary;
+using System.Text;
+using Dcp.Net;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Notifications;
+
+/// <summary>
+/// The channels that one client listens to without a server of its own, and the waiting notifications: PostgreSQL only
+/// delivers them between transactions. Members are for the client's reactor; <see cref="ListenHub"/> delivers
+/// everything there.
+/// </summary>
+/// <param name="signal">Set when notifications are waiting.</param>
+/// <param name="counters">Counts the delivered notifications.</param>
+internal sealed class Subscription(Signal signal, Counters counters)
+{
+    /// <summary>
+    /// Limit of waiting notifications for one client, in bytes. As in PostgreSQL, a client that does not read or does
+    /// not end its transaction cannot use more and more memory.
+    /// </summary>
+    internal const int MaxQueuedBytes = 1024 * 1024;
+
+    private static readonly TimeSpan s_selfNotifyTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly LinkedList<SharedNotification> _queue = new();
+    private readonly List<SharedNotification> _heldFromServer = [];
+    private ChannelSet _acceptedChannels = ChannelSet.Empty;
+    private ChannelHandover? _handover;
+
+    /// <summary>
+    /// The notifications that the client has sent to itself in its last transaction. It must receive them up to the
+    /// last one.
+    /// </summary>
+    private readonly List<byte[]> _selfNotifications = [];
+    private byte[]? _lastSelfNotification;
+    private long _queuedBytes;
+    private int _countBeforeMarker;
+    private bool _isEnded;
+
+    internal Reactor Reactor => signal.Reactor;
+
+    /// <summary>
+    /// Called when notifications may be missing from now on, with a SQLSTATE and the reason. The client must not
+    /// continue without knowing that.
+    /// </summary>
+    internal required Action<string, string> Ended { get; init; }
+
+    /// <summary>The server has to be asked for the client's channels.</summary>
+    internal required Func<bool> NeedsCapture { get; init; }
+
+    /// <summary>The last transaction may have begun to listen. A <see cref="ChannelHandover"/> follows then.</summary>
+    internal bool MayHaveNewChannels => NeedsCapture();
+
+    /// <summary>The process id that the client was given at its login.</summary>
+    internal int ClientProcessId { get; init; }
+
+    /// <summary>The hub that delivers the notifications; null before the first channel.</summary>
+    internal ListenHub? Hub { get; set; }
+
+    /// <summary>The channels that the client receives through the hub, and not from a server.</summary>
+    internal ChannelSet Channels { get; private set; } = ChannelSet.Empty;
+
+    /// <summary>The number of its channels that are included in the counters.</summary>
+    internal int CountedChannels { get; set; }
+
+    internal bool HasQueued => _queue.Count > 0;
+
+    /// <summary>Handles a notification from the listening connection.</summary>
+    internal void OnHubNotification(SharedNotification notification)
+    {
+        if (_isEnded || !_acceptedChannels.Contains(notification.Channel))
+            return;
+        _queue.AddLast(notification);
+        AddQueuedBytes(notification);
+        signal.Set();
+    }
+
+    /// <summary>The next notification for the client, or null.</summary>
+    internal SharedNotification? Next => _queue.First?.Value;
+
+    /// <summary>Sends the next notification to the client.</summary>
+    internal void WriteNext(Connection client)
+    {
+        var notification = _queue.First!.Value;
+        _queue.RemoveFirst();
+        _queuedBytes -= notification.Message.Length;
+        if (
+            _lastSelfNotification is { } selfNotification
+            && notification.Message.AsSpan().SequenceEqual(selfNotification)
+        )
+            _lastSelfNotification = null;
+        client.Write(notification.Message);
+        counters.Sent += notification.Message.Length;
+        counters.Notifications++;
+    }
+
+    /// <summary>
+    /// Sends the client's own notifications, because PostgreSQL delivers these before it reports the end of the
+    /// transaction. False if they have not arrived from the listening connection yet. The signal is then set for the
+    /// next attempt, for up to one second.
+    /// </summary>
+    /// <param name="isReadable">All waiting notifications can be sent in the client's encoding.</param>
+    internal bool TrySendSelfNotifications(Connection client, bool isReadable)
+    {
+        if (_lastSelfNotification is not { } selfNotification)
+            return true;
+        var last = _queue.Last;
+        while (last is not null && !last.Value.Message.AsSpan().SequenceEqual(selfNotification))
+            last = last.Previous;
+        if (last is null && isReadable && !_isEnded)
+            return false;
+        _lastSelfNotification = null;
+        RewriteSenderIds(last);
+        while (last is not null && isReadable && Next is { } next)
+        {
+            WriteNext(client);
+            if (ReferenceEquals(next, last.Value))
+                break;
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Changes the client's own notifications, up to this one, from the process id of its server to the client's.
+    /// </summary>
+    private void RewriteSenderIds(LinkedListNode<SharedNotification>? last)
+    {
+        for (var i = _selfNotifications.Count - 1; last is not null && i >= 0; last = last.Previous)
+        {
+            var message = last.Value.Message;
+            if (!message.AsSpan().SequenceEqual(_selfNotifications[i]))
+                continue;
+            var body = message.AsSpan(MessageScanner.HeaderSize);
+            var server = BinaryPrimitives.ReadInt32BigEndian(body);
+            last.Value = last.Value with
+            {
+                Message = SharedNotification.BuildClientMessage(body, ClientProcessId, server),
+            };
+            i--;
+        }
+
+        _selfNotifications.Clear();
+    }
+
+    /// <summary>
+    /// Ends the subscription, because the listening connection was lost or too many notifications are waiting.
+    /// </summary>
+    internal void End(string sqlState, string reason)
+    {
+        if (_isEnded)
+            return;
+        _isEnded = true;
+        Ended(sqlState, reason);
+    }
+
+    /// <summary>Removes channels that the client no longer listens to.</summary>
+    internal void RemoveChannels(ChannelSet channels)
+    {
+        Channels = Channels.Without(channels);
+        _acceptedChannels = _acceptedChannels.Without(channels);
+        for (var node = _queue.First; node is not null; )
+        {
+            var following = node.Next;
+            if (channels.Contains(node.Value.Channel))
+            {
+                _queuedBytes -= node.Value.Message.Length;
+                _queue.Remove(node);
+            }
+
+            node = following;
+        }
+
+        _heldFromServer.RemoveAll(notification => channels.Contains(notification.Channel));
+    }
+
+    /// <summary>
+    /// Handles a notification from the client's server. True if the client should receive it now. Otherwise the
+    /// listening connection delivers it, or it is sent later: notifications of new channels keep their place among the
+    /// others.
+    /// </summary>
+    /// <param name="server">The server's process id, if the server delivers this at the end of a transaction; otherwise
+    /// 0.</param>
+    /// <param name="mayBeNewChannel">The channel <see cref="MayHaveNewChannels"/>.</param>
+    internal bool OnServerNotification(ReadOnlySpan<byte> body, bool mayBeNewChannel, int server = 0)
+    {
+        if (!NotificationMessage.TryParse(body, out var message))
+            return true;
+        var channel = Encoding.UTF8.GetString(message.Channel);
+        if (_handover is { } handover && channel == Hub!.MarkerChannel)
+        {
+            if (message.Payload.SequenceEqual(Encoding.UTF8.GetBytes(handover.Token)))
+                handover.HasServerReachedMarker = true;
+            return false;
+        }
+
+        if (
+            _handover is { HasServerReachedMarker: true } passed
+            && (passed.Channels.Contains(channel) || Channels.Contains(channel))
+        )
+            return false;
+        var isSubscribed = Channels.Contains(channel);
+        if (Channels.Count == 0 || (!isSubscribed && !mayBeNewChannel))
+            return true;
+        if (isSubscribed && _heldFromServer.Count == 0)
+        {
+            if (message.ProcessId == server && server != 0)
+                ExpectSelfNotification(SharedNotification.BuildMessage(body));
+            return false;
+        }
+
+        var notification = SharedNotification.Create(channel, body);
+        _heldFromServer.Add(notification);
+        AddQueuedBytes(notification);
+        return false;
+    }
+
+    /// <summary>
+    /// Accepts the channels from the listening connection, which delivers nothing of them before the marker.
+    /// </summary>
+    internal void BeginHandover(ChannelHandover handover)
+    {
+        _handover = handover;
+        _acceptedChannels = Channels.With(handover.Channels);
+    }
+
+    /// <summary>Records that the listening connection has reached the marker.</summary>
+    internal void OnHubReachedMarker(ChannelHandover handover)
+    {
+        if (ReferenceEquals(handover, _handover))
+            _countBeforeMarker = _queue.Count;
+        handover.HasHubReachedMarker = true;
+        handover.Signal.Set();
+    }
+
+    /// <summary>
+    /// Completes the handover after both have passed the marker. If both have delivered a notification of an older
+    /// channel, the client receives it once, in its place among the server's notifications of new channels.
+    /// </summary>
+    internal void CompleteHandover()
+    {
+        var oldChannels = Channels;
+        Channels = _acceptedChannels;
+        _handover = null;
+        if (_heldFromServer.Count == 0)
+            return;
+        List<SharedNotification> before = [.. _queue.Take(_countBeforeMarker)];
+        List<SharedNotification> afterMarker = [.. _queue.Skip(_countBeforeMarker)];
+        _queue.Clear();
+        foreach (var notification in Merge(before, oldChannels).Concat(afterMarker))
+            _queue.AddLast(notification);
+        _heldFromServer.Clear();
+        _queuedBytes = _queue.Sum(notification => (long)notification.Message.Length);
+        signal.Set();
+    }
+
+    /// <summary>
+    /// Merges the two lists. Counted backwards from the marker, both have the same notifications of older channels. If
+    /// the server has more, the client has already received the first ones. If the lists differ, because the client has
+    /// stopped and begun to listen in between, the new ones come last.
+    /// </summary>
+    private IEnumerable<SharedNotification> Merge(List<SharedNotification> before, ChannelSet oldChannels)
+    {
+        List<SharedNotification> duplicates = _heldFromServer.FindAll(notification =>
+            oldChannels.Contains(notification.Channel)
+        );
+        var common = Math.Min(duplicates.Count, before.Count);
+        var areEqual = before
+            .TakeLast(common)
+            .Zip(duplicates.TakeLast(common))
+            .All(pair => pair.First.Message.AsSpan().SequenceEqual(pair.Second.Message));
+        if (!areEqual)
+            return before.Concat(_heldFromServer.Where(notification => !oldChannels.Contains(notification.Channel)));
+        var deliveredCount = duplicates.Count - common;
+        return before
+            .SkipLast(common)
+            .Concat(
+                _heldFromServer.Where(notification =>
+                    !oldChannels.Contains(notification.Channel) || deliveredCount-- <= 0
+                )
+            );
+    }
+
+    /// <summary>
+    /// Ends a handover that has failed, or that never began. The server's notifications of new channels are added after
+    /// the waiting ones, and the client receives the others anyway.
+    /// </summary>
+    internal void AbortHandover()
+    {
+        _handover = null;
+        _acceptedChannels = Channels;
+        foreach (var notification in _heldFromServer)
+        {
+            if (Channels.Contains(notification.Channel))
+                _queuedBytes -= notification.Message.Length;
+            else
+                _queue.AddLast(notification);
+        }
+
+        _heldFromServer.Clear();
+        if (HasQueued)
+            signal.Set();
+    }
+
+    private void ExpectSelfNotification(byte[] message)
+    {
+        if (_lastSelfNotification is null)
+            _selfNotifications.Clear();
+        _selfNotifications.Add(message);
+        _lastSelfNotification = message;
+        Reactor.Schedule(s_selfNotifyTimeout, () =>
+        {
+            if (!ReferenceEquals(_lastSelfNotification, message))
+                return;
+            _lastSelfNotification = null;
+            signal.Set();
+        });
+    }
+
+    private void AddQueuedBytes(SharedNotification notification)
+    {
+        _queuedBytes += notification.Message.Length;
+        if (_queuedBytes > MaxQueuedBytes)
+            End(SqlState.ProgramLimitExceeded, "too many notifications are queued for this client");
+    }
+}

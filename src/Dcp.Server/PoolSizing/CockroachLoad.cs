@@ -1,0 +1,74 @@
+using System.Globalization;
+
+namespace Dcp.Server.PoolSizing;
+
+/// <summary>
+/// Calculates the load of a CockroachDB node from two readings of its metrics: goroutines that wait for a core, the
+/// part of the time in which admission control had no free slot, and the waiting time for admission. The largest one
+/// counts.
+/// </summary>
+internal sealed class CockroachLoad
+{
+    /// <summary>
+    /// The value at which admission control itself begins to remove slots
+    /// (admission.kv_slot_adjuster.overload_threshold).
+    /// </summary>
+    private const double MaxRunnable = 32;
+
+    /// <summary>No slot was free half of the time. dcp's own choice.</summary>
+    private const double MaxExhaustedFraction = 0.5;
+
+    /// <summary>A mean waiting time for admission that is longer than most statements. dcp's own choice.</summary>
+    private const double MaxWaitSeconds = 0.01;
+
+    private const double Nanosecond = 1e-9;
+    private const double Microsecond = 1e-6;
+
+    private VarsReader? _previous;
+
+    /// <param name="seconds">Time since the last reading.</param>
+    internal DatabaseLoad Compute(VarsReader current, double seconds)
+    {
+        var previous = _previous;
+        _previous = current;
+        var exhausted =
+            GetDurationUnit(current.Version) is { } unit && seconds > 0
+                ? Delta(current.ExhaustedDuration, previous?.ExhaustedDuration) * unit / seconds
+                : null;
+        var waits = Delta(current.WaitCount, previous?.WaitCount);
+        var meanWait =
+            waits > 0 ? Delta(current.WaitNanoseconds, previous?.WaitNanoseconds) * Nanosecond / waits : waits;
+        List<string> details = [];
+        if (current.RunnablePerCpu is { } runnable)
+            details.Add($"{runnable:0.0} runnable/cpu");
+        if (exhausted is { } fraction)
+            details.Add($"slots exhausted {100 * fraction:0}%");
+        if (meanWait is { } waited)
+            details.Add($"admission wait {1000 * waited:0.0}ms");
+        var pressure = Math.Max(
+            Math.Max((current.RunnablePerCpu ?? 0) / MaxRunnable, (exhausted ?? 0) / MaxExhaustedFraction),
+            (meanWait ?? 0) / MaxWaitSeconds
+        );
+        return new DatabaseLoad(pressure, string.Join(", ", details));
+    }
+
+    /// <summary>
+    /// The unit of the exhausted durations in seconds: microseconds up to version 25, nanoseconds from 26.1 on. Null
+    /// for an unknown version, because no value is better than one that may be wrong by a factor of a thousand.
+    /// </summary>
+    internal static double? GetDurationUnit(string? version)
+    {
+        if (
+            version is null
+            || !version.StartsWith('v')
+            || version.IndexOf('.', StringComparison.Ordinal) is var dot && dot < 0
+        )
+            return null;
+        if (!int.TryParse(version.AsSpan(1, dot - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var year))
+            return null;
+        return year >= 26 ? Nanosecond : Microsecond;
+    }
+
+    /// <summary>The increase of a counter; null after a restart of the node, which resets its counters.</summary>
+    private static double? Delta(double? current, double? previous) => current >= previous ? current - previous : null;
+}

@@ -1,0 +1,66 @@
+using System.Globalization;
+
+namespace Dcp.Server.PoolSizing;
+
+/// <summary>
+/// Calculates the load of a PostgreSQL server from the state of its backends: those that wait for nothing need a core,
+/// and those that wait for a lock wait for each other. Each reading is only a moment, so it counts half, and all
+/// earlier ones the other half.
+/// </summary>
+/// <param name="cores">The number of cores of the server's host; 0 if not set. Then only locks count.</param>
+internal sealed class PostgresLoad(int cores)
+{
+    /// <summary>
+    /// One cell with three numbers: backends that run without waiting, those that wait for a lock, and all active ones.
+    /// Without pg_read_all_stats, only those of the same user are visible.
+    /// </summary>
+    internal const string Sql =
+        "select concat_ws(' ', count(*) filter (where wait_event is null), count(*) filter (where wait_event_type = 'Lock'), count(*)) "
+        + "from pg_catalog.pg_stat_activity where state = 'active' and backend_type = 'client backend' and pid <> pg_catalog.pg_backend_pid()";
+
+    /// <summary>
+    /// The number of running backends per core from which on the server is overloaded. dcp's own choice; the throughput
+    /// usually decides much earlier.
+    /// </summary>
+    private const double MaxRunningPerCore = 4;
+
+    /// <summary>
+    /// The part of active backends waiting for locks from which on more of them are harmful. This only stops growth,
+    /// because in a healthy database, too, one lock may have many waiters.
+    /// </summary>
+    private const double MaxBlockedFraction = 0.5;
+
+    private const double StopGrowthPressure = 0.7;
+    private const double MaxLockPressure = 0.95;
+
+    private double? _running;
+    private double? _blocked;
+
+    /// <summary>Null if the response is invalid.</summary>
+    internal DatabaseLoad? Parse(string result)
+    {
+        var parts = result.Split(' ');
+        Span<int> numbers = stackalloc int[3];
+        if (parts.Length != numbers.Length)
+            return null;
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            if (!int.TryParse(parts[i], NumberStyles.None, CultureInfo.InvariantCulture, out numbers[i]))
+                return null;
+        }
+
+        var (running, blocked, active) = (numbers[0], numbers[1], numbers[2]);
+        _running = Smooth(_running, running);
+        _blocked = Smooth(_blocked, active > 0 ? (double)blocked / active : 0);
+        var cpuPressure = cores > 0 ? _running.Value / (MaxRunningPerCore * cores) : 0;
+        var lockPressure = Math.Min(MaxLockPressure, _blocked.Value / MaxBlockedFraction * StopGrowthPressure);
+        var text = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{running} running, {blocked} waiting for locks, {active} active{(cores > 0 ? $", {cores} cores" : "")}"
+        );
+        return new DatabaseLoad(Math.Max(cpuPressure, lockPressure), text);
+    }
+
+    private static double Smooth(double? previous, double current) =>
+        previous is { } value ? (value + current) / 2 : current;
+}

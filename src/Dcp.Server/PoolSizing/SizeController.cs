@@ -1,0 +1,314 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.PoolSizing;
+
+/// <summary>
+/// Finds the pool size with the highest throughput of the database, and follows it. It only receives numbers and
+/// returns a size: it has no clock and reads nothing itself. It climbs the gradient of throughput over size by
+/// comparing a size above the current one with one below (Kiefer and Wolfowitz). Both are logarithms, so the gradient
+/// is an elasticity: 1 if each additional server does as much work as the others, 0 at the peak, and below 0 if more
+/// servers do less work. Servers have a cost, so it stops a little before the peak, where 10 % more of them would do
+/// less than <see cref="MinElasticity"/> of that in additional work. When the database reports an overload, the size
+/// falls at once by a fixed part, as in TCP.
+/// </summary>
+/// <remarks>
+/// J. Kiefer, J. Wolfowitz, "Stochastic estimation of the maximum of a regression function" (1952); for the number of
+/// transactions in a database: H.-U. Heiss, R. Wagner, "Adaptive load control in transaction processing systems" (VLDB
+/// 1991); growing: V. Jacobson, "Congestion avoidance and control" (1988), A. Wald, "Sequential tests of statistical
+/// hypotheses" (1945); the decrease: D.-M. Chiu, R. Jain (1989). See docs/pool-size.md.
+/// </remarks>
+internal sealed class SizeController
+{
+    /// <summary>The smallest elasticity for which another server is worth its cost.</summary>
+    private const double MinElasticity = 0.1;
+
+    /// <summary>The distance of the tried sizes from the current one, up and down, as a part of it.</summary>
+    private const double ProbeDistance = 0.15;
+
+    /// <summary>The smallest elasticity with which the size continues to grow.</summary>
+    private const double MinGrowthElasticity = 0.3;
+
+    private const double GrowthFactor = 2;
+    private const double BackOffFactor = 0.8;
+    private const double OverloadPressure = 1;
+    private const double NearOverloadPressure = 0.7;
+
+    /// <summary>A change of throughput, as a logarithm, after which earlier results are worth little.</summary>
+    private const double JumpThreshold = 0.25;
+
+    /// <summary>A change of throughput counts as such a jump if it is this many times the usual one.</summary>
+    private const double JumpNoiseFactor = 3;
+
+    private const int MaxRestWindows = 8;
+
+    private readonly SizeWindow _window = new();
+    private readonly SizeGain _gain = new();
+    private readonly SizeNoise _noise = new();
+    private double _center;
+    private double _previousThroughput;
+    private int _previousSize;
+    private long _previousTransactions;
+    private double _firstThroughput;
+    private int _firstSize;
+    private bool _probesHighFirst = true;
+    private bool _isSecondProbe;
+    private double _baseline;
+    private int _restWindowsLeft;
+    private int _nextRestWindows = 1;
+
+    internal SizeController(SizeBounds bounds)
+    {
+        Bounds = bounds;
+        _center = bounds.InitialSize;
+        Phase = SizePhase.Growing;
+        Size = Center;
+        _window.Begin(hasChanged: true, SizeWindow.RoughScale);
+    }
+
+    internal SizeBounds Bounds { get; private set; }
+
+    internal SizePhase Phase { get; private set; }
+
+    /// <summary>The size to apply now: the center, or a tried size near it.</summary>
+    internal int Size { get; private set; }
+
+    /// <summary>The largest size that the current search tries.</summary>
+    internal int MaxProbedSize => Math.Max(Size, HighProbe);
+
+    /// <summary>The size that it considers best.</summary>
+    internal int Center => (int)Math.Round(_center);
+
+    /// <summary>The last gradient of throughput over size, as an elasticity.</summary>
+    internal double Elasticity { get; private set; }
+
+    /// <summary>Transactions per second in the last complete window.</summary>
+    internal double Throughput { get; private set; }
+
+    /// <summary>Applies new bounds, and keeps the size if they allow it.</summary>
+    internal void SetBounds(SizeBounds bounds)
+    {
+        if (bounds == Bounds)
+            return;
+        Bounds = bounds;
+        SetCenter(_center);
+        BeginProbe();
+    }
+
+    /// <summary>Adds a sample, and returns the size to apply from now on.</summary>
+    internal int AddSample(in SizeSample sample)
+    {
+        _window.Add(sample);
+        if (sample.Pressure >= OverloadPressure)
+        {
+            BackOff();
+            return Size;
+        }
+
+        if (!_window.IsComplete && !(Phase == SizePhase.Growing && IsClearlyScaling()))
+            return Size;
+        Throughput = _window.Throughput;
+        switch (Phase)
+        {
+            case SizePhase.Growing:
+                Grow(sample.Pressure);
+                break;
+            case SizePhase.Probing:
+                Compare(sample.Pressure);
+                break;
+            case SizePhase.Resting:
+                Rest();
+                break;
+            default:
+                if (_window.IsSaturated)
+                    BeginProbe();
+                else
+                    HoldSize(Phase);
+                break;
+        }
+
+        return Size;
+    }
+
+    /// <summary>
+    /// Reduces the size, at most once in a window, so that the effect of the last reduction can be measured first.
+    /// </summary>
+    private void BackOff()
+    {
+        if (Phase == SizePhase.BackingOff && !_window.IsComplete)
+            return;
+        SetCenter(Math.Min(_center, Size) * BackOffFactor);
+        _gain.Reset();
+        Apply(SizePhase.BackingOff, Center);
+    }
+
+    private void Grow(double pressure)
+    {
+        if (!_window.IsSaturated)
+        {
+            HoldSize(SizePhase.Growing);
+            return;
+        }
+
+        if (!IsFirstSize)
+            Elasticity = Math.Clamp(Slope(_previousSize, _previousThroughput, Size, Throughput), -1, 1);
+        var keepsScaling = IsFirstSize || Elasticity >= MinGrowthElasticity;
+        if (!keepsScaling)
+            SetCenter(Math.Sqrt((double)_previousSize * Size));
+        if (!keepsScaling || pressure >= NearOverloadPressure || Size == Bounds.Max)
+        {
+            BeginProbe();
+            return;
+        }
+
+        _previousThroughput = Throughput;
+        _previousSize = Size;
+        _previousTransactions = _window.Transactions;
+        SetCenter(Math.Max(Size + 1, Size * GrowthFactor));
+        Apply(SizePhase.Growing, Center);
+    }
+
+    /// <summary>No other size was measured yet that could be compared with this one.</summary>
+    private bool IsFirstSize => _previousSize == 0 || _previousSize == Size;
+
+    /// <summary>
+    /// The throughput has increased so clearly that the rest of the window is not needed, as in a sequential test: the
+    /// result would be the same if both counts were wrong by their standard deviation. At the first size there is
+    /// nothing to compare.
+    /// </summary>
+    private bool IsClearlyScaling()
+    {
+        if (!_window.CanDecideEarly || !_window.IsSaturated)
+            return false;
+        if (IsFirstSize)
+            return true;
+        var standardError =
+            Math.Sqrt((1.0 / _window.Transactions) + (1.0 / _previousTransactions))
+            / Math.Log((double)Size / _previousSize);
+        return Slope(_previousSize, _previousThroughput, Size, _window.Throughput) - standardError
+            >= MinGrowthElasticity;
+    }
+
+    private void Compare(double pressure)
+    {
+        if (!_isSecondProbe)
+        {
+            // The smaller size must have been a limit. Otherwise there is nothing to compare.
+            if (!_window.IsSaturated && !_probesHighFirst)
+            {
+                HoldSize(SizePhase.Unused);
+                return;
+            }
+
+            _firstThroughput = Throughput;
+            _firstSize = Size;
+            _isSecondProbe = true;
+            Apply(SizePhase.Probing, _probesHighFirst ? LowProbe : HighProbe);
+            return;
+        }
+
+        if (!_window.IsSaturated && _probesHighFirst)
+        {
+            HoldSize(SizePhase.Unused);
+            return;
+        }
+
+        var logThroughput = (Math.Log(_firstThroughput) + Math.Log(Throughput)) / 2;
+        if (_firstThroughput > 0 && Throughput > 0)
+            Step(Slope(_firstSize, _firstThroughput, Size, Throughput), logThroughput, pressure);
+        _probesHighFirst = !_probesHighFirst;
+        if (!_gain.IsSettled)
+        {
+            BeginProbe();
+            return;
+        }
+
+        _restWindowsLeft = _nextRestWindows;
+        _nextRestWindows = Math.Min(2 * _nextRestWindows, MaxRestWindows);
+        Apply(SizePhase.Resting, Center);
+    }
+
+    private void Step(double slope, double logThroughput, double pressure)
+    {
+        // A sudden change of the database itself between the two windows is not a gradient. Real ones are between -1
+        // and 1.
+        Elasticity = Math.Clamp(slope, -1, 1);
+        if (HasJumped(logThroughput))
+        {
+            _gain.Reset();
+            _nextRestWindows = 1;
+        }
+
+        if (_baseline != 0)
+            _noise.RecordChange(logThroughput - _baseline);
+        _noise.RecordGradient(Elasticity);
+        _baseline = logThroughput;
+        var gradient = Elasticity - MinElasticity;
+        if (gradient > 0 && pressure >= NearOverloadPressure)
+            gradient = 0;
+        _gain.Adapt(gradient);
+        SetCenter(_center * Math.Exp(_gain.Value * _noise.StepScale * gradient));
+    }
+
+    private void Rest()
+    {
+        if (Throughput > 0 && HasJumped(Math.Log(Throughput)) && _window.IsSaturated)
+        {
+            _gain.Reset();
+            _nextRestWindows = 1;
+            _restWindowsLeft = 0;
+        }
+
+        if (--_restWindowsLeft <= 0)
+            BeginProbe();
+        else
+            _window.Begin(hasChanged: false, 1);
+    }
+
+    private bool HasJumped(double logThroughput) =>
+        _baseline != 0
+        && Math.Abs(logThroughput - _baseline) > Math.Max(JumpThreshold, JumpNoiseFactor * _noise.TypicalChange);
+
+    private void BeginProbe()
+    {
+        _isSecondProbe = false;
+        Apply(SizePhase.Probing, _probesHighFirst ? HighProbe : LowProbe);
+    }
+
+    /// <summary>Keeps the size for later, because no client waits and the size does not matter.</summary>
+    private void HoldSize(SizePhase phase)
+    {
+        _isSecondProbe = false;
+        Apply(phase, Center);
+    }
+
+    private void Apply(SizePhase phase, int size)
+    {
+        Phase = phase;
+        _window.Begin(
+            hasChanged: size != Size,
+            phase == SizePhase.Growing ? SizeWindow.RoughScale : _noise.WindowScale
+        );
+        Size = size;
+    }
+
+    private void SetCenter(double center) => _center = Math.Clamp(center, Bounds.Min, Bounds.Max);
+
+    /// <summary>
+    /// The larger tried size: at least one above the center. If the bound prevents that, the smaller one is one lower.
+    /// </summary>
+    private int HighProbe => Math.Min(Bounds.Max, Math.Max(Center + 1, (int)Math.Round(_center * (1 + ProbeDistance))));
+
+    private int LowProbe
+    {
+        get
+        {
+            var low = Math.Max(Bounds.Min, Math.Min(Center - 1, (int)Math.Round(_center / (1 + ProbeDistance))));
+            return low < HighProbe ? low : Math.Max(Bounds.Min, HighProbe - 1);
+        }
+    }
+
+    private static double Slope(int size, double throughput, int otherSize, double otherThroughput) =>
+        size == otherSize || throughput <= 0 || otherThroughput <= 0
+            ? 0
+            : Math.Log(otherThroughput / throughput) / Math.Log((double)otherSize / size);
+}

@@ -1,0 +1,80 @@
+namespace Dcp.Server.PoolSizing;
+
+/// <summary>
+/// Collects samples at one size, until they are enough for a comparison. The first ones after a change of size are
+/// ignored, because servers are still being opened, or are in use by earlier transactions.
+/// </summary>
+internal sealed class SizeWindow
+{
+    /// <summary>
+    /// The number of transactions that completes a window. The throughput is then known within a few percent.
+    /// </summary>
+    private const long RequiredTransactions = 400;
+
+    /// <summary>The part of a window that is sufficient if only a difference of a third matters.</summary>
+    internal const double RoughScale = 0.25;
+
+    /// <summary>The number of transactions after which a clear difference is visible.</summary>
+    private const long MinEarlyTransactions = 25;
+
+    private const double MinSeconds = 1;
+    private const double MinRoughSeconds = 0.6;
+    private const double MaxSeconds = 20;
+    private const double MaxSettlingSeconds = 5;
+
+    private double _scale = 1;
+    private double _settlingSeconds;
+    private double _seconds;
+    private long _transactions;
+    private int _samples;
+    private int _samplesWithWaiters;
+    private double _meanLeaseSeconds;
+
+    internal long Transactions => _transactions;
+
+    /// <summary>Transactions a second.</summary>
+    internal double Throughput => _transactions / _seconds;
+
+    /// <summary>Clients were waiting most of the time, so the size was the limit.</summary>
+    internal bool IsSaturated => _samplesWithWaiters * 2 > _samples;
+
+    internal bool IsComplete =>
+        _seconds >= MaxSeconds * Math.Min(_scale, 1)
+        || (
+            _seconds >= (_scale < 1 ? MinRoughSeconds : MinSeconds * _scale)
+            && _transactions >= RequiredTransactions * _scale
+        );
+
+    /// <summary>The window is not complete, but a clear difference is already visible.</summary>
+    internal bool CanDecideEarly => _seconds >= MinRoughSeconds && _transactions >= MinEarlyTransactions;
+
+    /// <summary>
+    /// Begins a new window. The known duration of transactions determines when a change takes effect.
+    /// </summary>
+    /// <param name="scale">The length, relative to the usual one.</param>
+    internal void Begin(bool hasChanged, double scale)
+    {
+        _scale = scale;
+        _settlingSeconds = hasChanged ? Math.Clamp(2 * _meanLeaseSeconds, 0.3, MaxSettlingSeconds) : 0;
+        _seconds = 0;
+        _transactions = 0;
+        _samples = _samplesWithWaiters = 0;
+    }
+
+    internal void Add(in SizeSample sample)
+    {
+        if (sample.Transactions > 0)
+            _meanLeaseSeconds = sample.LeaseSeconds / sample.Transactions;
+        if (_settlingSeconds > 0)
+        {
+            _settlingSeconds -= sample.Seconds;
+            return;
+        }
+
+        _seconds += sample.Seconds;
+        _transactions += sample.Transactions;
+        _samples++;
+        if (sample.HasWaiters)
+            _samplesWithWaiters++;
+    }
+}

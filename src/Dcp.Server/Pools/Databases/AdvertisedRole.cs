@@ -1,0 +1,40 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Decides whether new clients are told that they are on a standby. This needs no server. The last login's response may
+/// be outdated, because hosts may have been promoted or demoted since.
+/// </summary>
+internal static class AdvertisedRole
+{
+    /// <summary>Null if the hosts have not reported their role, or have different roles.</summary>
+    internal static bool? IsStandby(Database database)
+    {
+        var requiredRole = database.Config.SessionAttrs;
+        // Clients get only servers with this role, and wait for one if necessary.
+        if (requiredRole is SessionAttrs.ReadWrite or SessionAttrs.Primary or SessionAttrs.Standby)
+            return requiredRole == SessionAttrs.Standby;
+        var members = database.Targets?.Members ?? [];
+        var (knownCount, standbys) = CountRoles(members, onlyAvailable: true) is { KnownCount: > 0 } available
+            ? available
+            : CountRoles(members, onlyAvailable: false);
+        if (knownCount > 0 && (standbys == 0 || standbys == knownCount))
+            return standbys > 0;
+        return standbys > 0 && requiredRole == SessionAttrs.PreferStandby ? true : null;
+    }
+
+    /// <summary>Counts the hosts whose role is known, and the standbys among them.</summary>
+    private static (int KnownCount, int Standbys) CountRoles(IReadOnlyList<TargetState> members, bool onlyAvailable)
+    {
+        var (knownCount, standbys) = (0, 0);
+        for (var i = 0; i < members.Count; i++)
+        {
+            if (members[i].Role is { } role && (!onlyAvailable || members[i].IsAvailable))
+                (knownCount, standbys) = (knownCount + 1, standbys + (role.InRecovery ? 1 : 0));
+        }
+
+        return (knownCount, standbys);
+    }
+}

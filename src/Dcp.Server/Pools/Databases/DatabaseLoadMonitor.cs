@@ -1,0 +1,130 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Dcp.Server.Config;
+using Dcp.Server.PoolSizing;
+using Dcp.Server.Targets;
+using Dcp.Server.Targets.HealthChecks;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Asks the hosts of a database for their load, on connections of its own, while one of its pools is in use and tunes
+/// its size (auto_pool_signals). The most loaded host counts, because it delays queries whatever their source. On the
+/// first reactor, except for <see cref="Current"/>.
+/// </summary>
+internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Time after the last use for which the hosts are still asked. Then a serverless one can sleep.</summary>
+    private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(4);
+
+    private readonly ConcurrentDictionary<
+        EndPoint,
+        (CheckMethod Method, CockroachLoad Cockroach, PostgresLoad Postgres, long SampledAt)
+    > _hosts = new();
+    private long? _queriedAt;
+    private long? _usedAt;
+    private bool _isQuerying;
+
+    /// <summary>The last response. Any thread.</summary>
+    internal DatabaseLoad Current { get; private set; } = DatabaseLoad.None;
+
+    /// <summary>Asks if it is time. Called a few times a second.</summary>
+    /// <param name="isUsed">The calling pool has been used since its last call.</param>
+    internal void OnHeartbeat(bool isUsed)
+    {
+        var reactor = pools.Reactors[0];
+        var method = EffectiveSettings.GetLoadSignals(database.Config);
+        if (isUsed)
+            _usedAt = reactor.Now;
+        if (
+            method.Kind == CheckKind.None
+            || _usedAt is not { } usedAt
+            || reactor.Elapsed(usedAt, reactor.Now) > s_activePeriod
+        )
+        {
+            Current = DatabaseLoad.None;
+            return;
+        }
+
+        if (_isQuerying || (_queriedAt is { } queriedAt && reactor.Clock.GetElapsedTime(queriedAt) < s_interval))
+            return;
+        _queriedAt = reactor.Clock.GetTimestamp();
+        _ = pools.Log.WatchAsync(QueryAllAsync(method), $"{database.Name} signals");
+    }
+
+    private async Task QueryAllAsync(CheckMethod method)
+    {
+        _isQuerying = true;
+        try
+        {
+            var targets = pools.GetTargets(database);
+            await targets.RefreshAsync();
+            var loads = await Task.WhenAll(
+                targets
+                    .Members.Where(target => target is { IsUp: true, EndPoint: not null })
+                    .Select(target => QueryAsync(target, method))
+            );
+            // A host that does not answer is left out here. The checks notice that it is down.
+            Current = loads.MaxBy(load => load.Pressure) ?? DatabaseLoad.None;
+        }
+        finally
+        {
+            _isQuerying = false;
+        }
+    }
+
+    private async Task<DatabaseLoad> QueryAsync(TargetState target, CheckMethod method)
+    {
+        var reactor = pools.Reactors[0];
+        var endPoint = target.EndPoint!;
+        var check = target.Entry.Check with
+        {
+            Method = method,
+            Timeout = s_timeout,
+            Query = PostgresLoad.Sql,
+            Expect = null,
+        };
+        var request = DatabaseTargets.CreateCheck(pools, database, target, check);
+        var host =
+            _hosts.TryGetValue(endPoint, out var existing) && existing.Method == method
+                ? existing
+                : (
+                    Method: method,
+                    Cockroach: new CockroachLoad(),
+                    Postgres: new PostgresLoad(database.Config.AutoPoolCores),
+                    SampledAt: 0L
+                );
+        var now = reactor.Clock.GetTimestamp();
+        DatabaseLoad? load;
+        string? problem;
+        if (method.Kind == CheckKind.Http)
+        {
+            var (page, failure) = await VarsRequest.RunAsync(request);
+            load = page is null
+                ? null
+                : host.Cockroach.Compute(
+                    page,
+                    host.SampledAt == 0 ? 0 : reactor.Clock.GetElapsedTime(host.SampledAt, now).TotalSeconds
+                );
+            problem = failure?.Info;
+        }
+        else
+        {
+            var result = await QueryCheck.RunAsync(request);
+            load = result.Passed ? host.Postgres.Parse(result.Info) : null;
+            problem = result.Info;
+        }
+
+        _hosts[endPoint] = host with { SampledAt = load is null ? 0 : now };
+        return load is null
+            ? new DatabaseLoad(0, $"{target.Name}: {problem}")
+            : load with
+            {
+                Text = $"{target.Name}: {load.Text}",
+            };
+    }
+}

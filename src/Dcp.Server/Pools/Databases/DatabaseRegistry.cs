@@ -1,0 +1,198 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The databases, accounts and settings of the running process. A reload changes them in place: databases that remain
+/// keep their pools, limits and state. Any thread may read; only one thread at a time may call <see cref="Apply"/>.
+/// </summary>
+internal sealed class DatabaseRegistry
+{
+    private readonly ConcurrentDictionary<string, Database> _databases = new();
+    private readonly ConcurrentDictionary<string, Account> _accounts = new();
+    private readonly ConcurrentDictionary<string, ConnectionLimit> _clientLimitsByUser = new();
+
+    /// <summary>One entry for each set of hosts.</summary>
+    private readonly ConcurrentDictionary<string, Outage> _outages = new();
+
+    internal DatabaseRegistry(DcpConfig config)
+    {
+        Config = config;
+        HostLimits.Configure(config);
+        foreach (var entry in config.Databases.Values)
+            _databases[entry.Name] = Create(entry);
+    }
+
+    /// <summary>The database servers whose connections are limited.</summary>
+    internal HostLimits HostLimits { get; } = new();
+
+    /// <summary>The current configuration.</summary>
+    internal DcpConfig Config { get; private set; }
+
+    /// <summary>The time of the last reload; null if there was none.</summary>
+    internal DateTimeOffset? ReloadedAt { get; private set; }
+
+    internal PoolerSettings Settings => Config.Pooler;
+
+    /// <summary>The TLS settings for connections to the database. A reload replaces them.</summary>
+    internal ServerTls ServerTls { get; set; } = new(SslMode.Disable, null);
+
+    /// <summary>The configured databases, and those made from the fallback entry.</summary>
+    internal IEnumerable<Database> Databases => _databases.Values;
+
+    internal IEnumerable<Account> Accounts => _accounts.Values;
+
+    /// <summary>
+    /// The database of this name. Created from the fallback entry if necessary; null if there is none.
+    /// </summary>
+    internal Database? Find(string name)
+    {
+        if (_databases.TryGetValue(name, out var database))
+            return database;
+        if (Config.FindDatabase(name) is not { } entry)
+            return null;
+        var created = Create(entry);
+        var registered = _databases.GetOrAdd(name, created);
+        if (ReferenceEquals(registered, created))
+            OnRegistered?.Invoke(name);
+        return registered;
+    }
+
+    /// <summary>Called with the name of each database that is made from the fallback entry.</summary>
+    internal Action<string>? OnRegistered { get; init; }
+
+    /// <summary>Forgets a database that was made from the fallback entry. The next client creates it again.</summary>
+    internal void Remove(Database database) => _databases.TryRemove(new(database.Name, database));
+
+    /// <summary>The console's clients (max_db_client_connections).</summary>
+    internal ConnectionLimit ConsoleClientLimit { get; } = new(0);
+
+    /// <summary>The clients logged in with this name (max_user_client_connections).</summary>
+    internal ConnectionLimit GetClientLimit(string user) =>
+        _clientLimitsByUser.GetOrAdd(user, _ => new ConnectionLimit(0));
+
+    /// <summary>
+    /// The number of clients logged in with this name. Unlike <see cref="GetClientLimit"/>, creates nothing.
+    /// </summary>
+    internal int CountClients(string user) => _clientLimitsByUser.GetValueOrDefault(user)?.Count ?? 0;
+
+    /// <summary>The account with this name.</summary>
+    internal Account GetAccount(string name) =>
+        _accounts.GetOrAdd(name, key => new Account(
+            key,
+            new ConnectionLimit(GetUserLimit(Config, key)) { SettingName = "max_user_connections" }
+        ));
+
+    /// <summary>
+    /// The settings that apply to a pool. Its retries of transactions also cover single statements, unless the database
+    /// says how often these run again.
+    /// </summary>
+    internal PoolerSettings GetSettings(Database database, Account account)
+    {
+        var settings = Config.GetSettings(database.Config, account.Name);
+        var retries = settings.RetryTransactions;
+        return retries > settings.RetrySerialization && !database.Config.Overrides.Has("retry_serialization")
+            ? settings with
+            {
+                RetrySerialization = retries,
+            }
+            : settings;
+    }
+
+    /// <summary>
+    /// Applies a new configuration. Servers are closed when they come back if their host or login has changed. Returns
+    /// the databases that no longer exist; the caller disconnects their clients.
+    /// </summary>
+    internal IReadOnlyList<Database> Apply(DcpConfig config, PoolSet pools)
+    {
+        List<Database> removed = [];
+        var before = Config;
+        Config = config;
+        ReloadedAt = pools.Reactors[0].Clock.GetUtcNow();
+        HostLimits.Configure(config);
+        foreach (var (name, database) in _databases)
+        {
+            if (config.FindDatabase(name) is not { } entry)
+            {
+                _databases.TryRemove(name, out _);
+                // Its pools open no more servers, for min_pool_size or clients that are still there.
+                database.IsPaused = true;
+                pools.Remove(database);
+                removed.Add(database);
+                continue;
+            }
+
+            var canKeepServers =
+                entry.CanReuseServersOf(database.Config)
+                && FollowerReads.AppliesToAllServers(entry) == FollowerReads.AppliesToAllServers(database.Config);
+            var wasShared = before.GetSettings(database.Config).LimitScope == LimitScope.Cluster;
+            database.Config = entry;
+            HostLimit.Assign(database, HostLimits.Find(entry));
+            if (!ReferenceEquals(database.Outage, database.Outage = GetOutage(entry)))
+                pools.Log.Problems.Resolve(ProblemKind.Database, name);
+            if (!IsManagedByCluster(database.ServerLimit, wasShared, GetClusterShare(database)))
+                database.ServerLimit.Max = GetDatabaseLimit(entry);
+            database.ReadStandbys?.Configure();
+            if (canKeepServers)
+                continue;
+            foreach (var pool in database.Pools.All)
+                pool.Reconnect();
+        }
+
+        foreach (var entry in config.Databases.Values)
+            _databases.GetOrAdd(entry.Name, _ => Create(entry));
+        foreach (var (name, account) in _accounts)
+            account.ServerLimit.Max = GetUserLimit(config, name);
+        foreach (var pool in pools.All)
+        {
+            pool.Settings = GetSettings(pool.Database, pool.User);
+            if (!IsManagedByCluster(pool.ClusterShare, wasShared: true, GetClusterShare(pool)))
+                pool.ClusterShare.Max = GetClusterShare(pool).Guaranteed;
+            pool.Grow();
+        }
+
+        return removed;
+    }
+
+    private Database Create(DatabaseConfig entry) =>
+        new(entry.Name, entry, new ConnectionLimit(GetDatabaseLimit(entry)) { SettingName = "max_db_connections" })
+        {
+            Outage = GetOutage(entry),
+            Host = HostLimits.Find(entry),
+        };
+
+    private Outage GetOutage(DatabaseConfig entry) =>
+        _outages.GetOrAdd(string.Join(',', entry.Targets), _ => new Outage());
+
+    /// <summary>The database's limits apply to all nodes together.</summary>
+    private bool HasClusterScope(DatabaseConfig entry) => Config.GetSettings(entry).LimitScope == LimitScope.Cluster;
+
+    /// <summary>
+    /// The share of max_db_connections that this node has; <see cref="SharedLimit.None"/> if the limit is not shared.
+    /// </summary>
+    internal SharedLimit GetClusterShare(Database database) =>
+        HasClusterScope(database.Config)
+            ? SharedLimit.From(Config.GetSettings(database.Config).MaxDbConnections, Config)
+            : SharedLimit.None;
+
+    /// <summary>
+    /// The share of the pool's size that this node has; <see cref="SharedLimit.None"/> if the size is not shared.
+    /// </summary>
+    internal SharedLimit GetClusterShare(Pool pool) =>
+        HasClusterScope(pool.Database.Config) ? SharedLimit.From(pool.Settings.PoolSize, Config) : SharedLimit.None;
+
+    /// <summary>Only the cluster may change a limit that is already shared.</summary>
+    private static bool IsManagedByCluster(ConnectionLimit limit, bool wasShared, SharedLimit share) =>
+        wasShared && share.Total > 0 && limit.Max > 0;
+
+    /// <summary>The limit for this node alone.</summary>
+    private int GetDatabaseLimit(DatabaseConfig entry)
+    {
+        var limit = Config.GetSettings(entry).MaxDbConnections;
+        return HasClusterScope(entry) ? SharedLimit.From(limit, Config).Guaranteed : limit;
+    }
+
+    private static int GetUserLimit(DcpConfig config, string name) => config.GetSettings(null, name).MaxUserConnections;
+}

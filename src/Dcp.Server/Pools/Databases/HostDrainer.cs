@@ -1,0 +1,61 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>Applies the <see cref="DrainDecision"/> of each host to its servers. Any thread.</summary>
+internal static class HostDrainer
+{
+    /// <summary>Long enough to be no limit.</summary>
+    private static readonly TimeSpan s_unlimitedLifetime = TimeSpan.FromDays(365);
+
+    /// <summary>
+    /// Applies the new state of the hosts to all their servers. Waiting clients may get a server on the changed host,
+    /// if it can be used.
+    /// </summary>
+    internal static void Run(Database database, TargetState? changed = null)
+    {
+        if (database.Targets is not { } targets)
+            return;
+        foreach (var standby in database.ReadStandbys?.Databases ?? [])
+            Run(standby, changed);
+        var members = targets.Members;
+        var (wasSuspect, isSuspect) = (database.HasSuspectHost, false);
+        foreach (var target in members)
+        {
+            var decision = DrainDecision.Decide(target, members, database.Config.SessionAttrs);
+            isSuspect |= decision.Action == DrainAction.Suspect;
+            if (decision.Action is not (DrainAction.Drain or DrainAction.Abort))
+                continue;
+            foreach (var pool in database.Pools.All)
+                pool.DrainTarget(target, decision.Reason, abort: decision.Action == DrainAction.Abort);
+        }
+
+        database.HasSuspectHost = isSuspect;
+        foreach (var pool in database.Pools.All)
+        {
+            if (wasSuspect || isSuspect)
+                pool.Settings = GetSettings(pool, isSuspect);
+            if (changed is { IsAvailable: true })
+                pool.ClearLoginFailure();
+        }
+    }
+
+    /// <summary>
+    /// Settings for servers of a host that is down and has no substitute. They are checked before a client gets them,
+    /// and none is closed because of its age, as no other could be opened.
+    /// </summary>
+    private static PoolerSettings GetSettings(Pool pool, bool isSuspect)
+    {
+        var settings = pool.Set.Registry.GetSettings(pool.Database, pool.User);
+        return isSuspect
+            ? settings with
+            {
+                ServerCheckQuery = settings.CheckQuery is null ? "<empty>" : settings.ServerCheckQuery,
+                ServerCheckDelay = TimeSpan.Zero,
+                ServerIdleTimeout = TimeSpan.Zero,
+                ServerLifetime = s_unlimitedLifetime,
+            }
+            : settings;
+    }
+}

@@ -1,0 +1,84 @@
+using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Logs databases whose clients wait because no host has the required role: <c>app: no host is read-write, 30 clients
+/// wait, 12 s</c>. Such a shortage begins with a waiting client, and ends when a host can be used. Called a few times a
+/// second, by one thread.
+/// </summary>
+internal static class NoHostReporter
+{
+    /// <summary>Shorter waits are normal, because the login of a new server takes time.</summary>
+    private static readonly TimeSpan s_minWait = TimeSpan.FromSeconds(1);
+
+    internal static void Run(PoolSet pools)
+    {
+        foreach (var database in pools.Registry.Databases)
+        {
+            if (database.Targets is not { } targets)
+                continue;
+            if (DescribeMissingRole(targets.Members, database.Config.SessionAttrs) is { } missing)
+                ReportShortage(database, targets, missing, pools);
+            else if (targets.ShortageSince is { } since)
+                ReportRecovery(database, targets, since, pools);
+        }
+    }
+
+    /// <summary>The missing role; null if there is a host for new servers, or may be.</summary>
+    /// <param name="requiredRole">The required role.</param>
+    private static string? DescribeMissingRole(IReadOnlyList<TargetState> members, SessionAttrs requiredRole)
+    {
+        var (isUp, isLagging) = (false, false);
+        foreach (var target in members)
+        {
+            isLagging |= target.IsLagging && target.Role?.Satisfies(requiredRole) != false;
+            if (!target.IsAvailable)
+                continue;
+            if (target.Role?.Satisfies(requiredRole) != false)
+                return null;
+            isUp = true;
+        }
+
+        if (isLagging)
+            return "every standby is too far behind";
+        var article = requiredRole is SessionAttrs.Primary or SessionAttrs.Standby ? "a " : "";
+        return isUp ? $"no host is {article}{ValueKinds.SessionAttrs.Format(requiredRole)}" : "no host is up";
+    }
+
+    private static void ReportShortage(Database database, TargetSet targets, string missing, PoolSet pools)
+    {
+        var clock = pools.Reactors[0].Clock;
+        var (waiting, oldestWait) = (0, long.MaxValue);
+        foreach (var pool in database.Pools.All)
+        {
+            var (count, since) = pool.WithLock(static scheduler => (scheduler.WaitingCount, scheduler.OldestWaitSince));
+            waiting += count;
+            oldestWait = Math.Min(oldestWait, since ?? long.MaxValue);
+        }
+
+        if (targets.ShortageSince is null && (waiting == 0 || clock.GetElapsedTime(oldestWait) < s_minWait))
+            return;
+        var isNew = targets.ShortageSince is null;
+        targets.ShortageSince ??= oldestWait;
+        var clients = waiting == 1 ? "client waiting" : "clients waiting";
+        var text =
+            $"{database.Name}: {missing}, {waiting} {clients}, {SecondsSince(clock, targets.ShortageSince.Value)} s";
+        if (pools.Log.Problems.Add(ProblemKind.Hosts, database.Name, text, isNew ? 1 : 0))
+            pools.Log.Warn(text);
+    }
+
+    private static void ReportRecovery(Database database, TargetSet targets, long since, PoolSet pools)
+    {
+        targets.ShortageSince = null;
+        if (pools.Log.Problems.Resolve(ProblemKind.Hosts, database.Name))
+            pools.Log.Warn(
+                $"{database.Name}: a host is available again after {SecondsSince(pools.Reactors[0].Clock, since)} s"
+            );
+    }
+
+    private static long SecondsSince(TimeProvider clock, long since) => (long)clock.GetElapsedTime(since).TotalSeconds;
+}

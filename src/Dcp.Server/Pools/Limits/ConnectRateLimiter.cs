@@ -1,0 +1,29 @@
+using Dcp.Net;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Limits the rate at which servers are opened to a database, over all its pools, so that many new clients do not cause
+/// a burst of logins. Any thread.
+/// </summary>
+internal sealed class ConnectRateLimiter
+{
+    private readonly Lock _gate = new();
+    private long _nextAllowedAt = long.MinValue;
+
+    /// <summary>Null if a server may be opened now. Otherwise the time until then.</summary>
+    /// <param name="perSecond">0 for no limit.</param>
+    internal TimeSpan? TryAcquire(int perSecond, Reactor reactor)
+    {
+        if (perSecond == 0)
+            return null;
+        lock (_gate)
+        {
+            var now = reactor.Clock.GetTimestamp();
+            if (now < _nextAllowedAt)
+                return reactor.Elapsed(now, _nextAllowedAt);
+            _nextAllowedAt = now + reactor.ToTicks(TimeSpan.FromSeconds(1) / perSecond);
+            return null;
+        }
+    }
+}

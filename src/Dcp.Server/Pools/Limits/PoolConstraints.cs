@@ -1,0 +1,235 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>The conditions that a pool does not set itself: shared limits, pauses, and its minimum.</summary>
+internal interface IPoolConstraints
+{
+    /// <summary>Clients get no server.</summary>
+    bool IsPaused { get; }
+
+    /// <summary>The number of servers that stay open when idle.</summary>
+    int MinServers { get; }
+
+    /// <summary>More servers are open than a limit shared by all nodes or databases allows.</summary>
+    bool IsLimitExceeded { get; }
+
+    /// <summary>Acquires a slot for one more server. Null if there was one.</summary>
+    SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority);
+
+    /// <summary>
+    /// Decides whether a server that came back has to free a slot for another pool. Returns the limit that they share;
+    /// null if the server may stay. The caller closes it.
+    /// </summary>
+    /// <param name="isOnlyServer">The pool has no other server.</param>
+    ConnectionLimit? TryYield(PooledServer server, bool isOnlyServer, bool hasWaiters, long now);
+
+    /// <summary>Creates a server that is to be opened.</summary>
+    /// <param name="reactorIndex">Index of its reactor.</param>
+    /// <param name="client">The client that has the server alone, or null.</param>
+    PooledServer CreateServer(int reactorIndex, Waiter? client);
+}
+
+/// <summary>The urgency of a new server, which decides between pools at a shared limit.</summary>
+internal enum SlotPriority : byte
+{
+    /// <summary>No client waits for it.</summary>
+    Spare,
+
+    /// <summary>
+    /// As <see cref="Additional"/>, for a pool in the background. It gets slots that no other pool wants.
+    /// </summary>
+    Background,
+
+    /// <summary>Clients wait, and the pool has other servers for them.</summary>
+    Additional,
+
+    /// <summary>
+    /// Clients wait, and the pool has no server for them. It makes a claim: see <see cref="SharedLimitQueue"/>.
+    /// </summary>
+    FirstServer,
+}
+
+/// <summary>The reason why no further server may be opened now.</summary>
+/// <param name="Limit">The limit that is reached; null if servers are opened too fast.</param>
+/// <param name="RetryDelay">Time until the next one may be opened.</param>
+internal readonly record struct SlotRejection(ConnectionLimit? Limit, TimeSpan RetryDelay);
+
+/// <summary>The terms of a running pool. Any thread.</summary>
+internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
+{
+    /// <summary>The pool's record at shared limits.</summary>
+    internal SlotDemandHistory DemandHistory { get; } = new(pool.Set.LimitQueue);
+
+    /// <summary>The number of servers allowed beyond the pool's size (pinned_overflow). On the first reactor.</summary>
+    internal int Overflow
+    {
+        get => pool.Settings.PoolSize > 0 ? field : 0;
+        set;
+    }
+
+    public bool IsPaused => pool.Database.IsPaused || pool.Set.IsAllPaused;
+
+    public int MinServers =>
+        pool.Set.IsHandingOver ? 0
+        : pool.HasForcedUser || pool.ClientCount > 0 ? pool.Settings.MinServers
+        : 0;
+
+    public bool IsLimitExceeded =>
+        (pool.HasClusterLimits && (pool.ClusterShare.IsExceeded || pool.Database.ServerLimit.IsExceeded))
+        || pool.Database.Host is { Total.IsExceeded: true };
+
+    public SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority)
+    {
+        MarkActive();
+        if (priority == SlotPriority.Additional && pool.IsBackground)
+            priority = SlotPriority.Background;
+        var (queue, now) = (pool.Set.LimitQueue, pool.Reactors[0].Clock.GetTimestamp());
+        var rejection = TryAcquireLocal(kind, priority, now);
+        if (rejection is null && HostLimit.TryAcquire(pool, kind, priority, now) is { } hostLimit)
+        {
+            ReleaseLocal(kind);
+            rejection = new SlotRejection(hostLimit, TimeSpan.Zero);
+        }
+
+        var sharedLimit = rejection?.Limit == pool.ClusterShare ? null : rejection?.Limit;
+        if (priority >= SlotPriority.Additional && sharedLimit is not null)
+        {
+            sharedLimit.MarkContended(until: now + queue.TimeSlice);
+            DemandHistory.OnRejected(now);
+        }
+
+        if (priority != SlotPriority.FirstServer)
+            return rejection;
+        DemandHistory.OnFirstServerNeeded(now);
+        if (rejection is null)
+            queue.Remove(pool, kind);
+        else
+            queue.AddOrRenew(pool, kind, sharedLimit, now);
+        return rejection;
+    }
+
+    public ConnectionLimit? TryYield(PooledServer server, bool isOnlyServer, bool hasWaiters, long now) =>
+        (pool.Set.LimitQueue.HasClaims ? YieldToClaim(server, isOnlyServer, hasWaiters, now) : null)
+        ?? (pool.IsBackground && !isOnlyServer ? YieldToForeground(now) : null);
+
+    /// <summary>
+    /// Acquires a slot under the limits of the pool, its database and its user. Null if there was one.
+    /// </summary>
+    private SlotRejection? TryAcquireLocal(ServerKind kind, SlotPriority priority, long now)
+    {
+        // Connections that listen do not count towards the pool's size, and so not towards this node's share of it.
+        if (kind != ServerKind.Listening && !pool.ClusterShare.TryAcquire())
+            return new SlotRejection(pool.ClusterShare, TimeSpan.Zero);
+        if (!TryAcquire(pool.Database.ServerLimit, kind, priority, now))
+        {
+            ReleaseClusterShare(kind);
+            return new SlotRejection(pool.Database.ServerLimit, TimeSpan.Zero);
+        }
+
+        if (!TryAcquire(pool.User.ServerLimit, kind, priority, now))
+        {
+            pool.Database.ServerLimit.Release();
+            ReleaseClusterShare(kind);
+            return new SlotRejection(pool.User.ServerLimit, TimeSpan.Zero);
+        }
+
+        if (pool.Database.ConnectRate.TryAcquire(pool.Settings.ServerConnectRate, pool.Reactors[0]) is not { } pause)
+            return null;
+        ReleaseLocal(kind);
+        return new SlotRejection(null, pause);
+    }
+
+    public PooledServer CreateServer(int reactorIndex, Waiter? client) =>
+        client is not null
+            ? new ServerConnection(pool, client.Reactor)
+            {
+                ReactorIndex = reactorIndex,
+                DedicatedStartup = client.DedicatedStartup,
+                IsListening = client.ListenEndPoint is not null,
+                RequiredEndPoint = client.ListenEndPoint,
+            }
+            : new ServerConnection(pool, pool.Reactors[reactorIndex]) { ReactorIndex = reactorIndex };
+
+    /// <summary>Acquires a slot even above the limits, because the server is already open.</summary>
+    internal void ForceAcquire()
+    {
+        MarkActive();
+        HostLimit.ForceAcquire(pool.Database);
+        _ = pool.ClusterShare.TryAcquire(0);
+        _ = pool.Database.ServerLimit.TryAcquire(0);
+        _ = pool.User.ServerLimit.TryAcquire(0);
+    }
+
+    /// <summary>Frees the slot of a closed server.</summary>
+    internal void Release(ServerKind kind)
+    {
+        DemandHistory.OnServerClosed(pool.Reactors[0].Clock.GetTimestamp());
+        ReleaseLocal(kind);
+        HostLimit.Release(pool);
+    }
+
+    /// <summary>Clients wait for a slot under a limit that applies to this pool.</summary>
+    internal bool IsAnyLimitContended(long now) =>
+        pool.Database.ServerLimit.IsContended(now)
+        || pool.User.ServerLimit.IsContended(now)
+        || pool.Database.Host?.Total.IsContended(now) == true;
+
+    /// <summary>Kept apart from <see cref="TryYield"/>, which every transaction calls.</summary>
+    private ConnectionLimit? YieldToClaim(PooledServer server, bool isOnlyServer, bool hasWaiters, long now)
+    {
+        var (queue, database) = (pool.Set.LimitQueue, pool.Database);
+        if (!IsAnyLimitContended(now))
+            return null;
+        var isNew = now - server.ConnectedAt < queue.TimeSlice;
+        if (isNew && (!server.HasServed || (isOnlyServer && (hasWaiters || DemandHistory.IsBusy))))
+            return null;
+        return queue.TryYieldToClaim(
+            pool,
+            HostLimit.IsAboveGuarantee(database),
+            claimedBefore: isOnlyServer ? now - queue.GracePeriod : long.MaxValue
+        );
+    }
+
+    /// <summary>A limit that is reached while clients of another pool wait for a slot, or null.</summary>
+    private ConnectionLimit? YieldToForeground(long now)
+    {
+        var database = pool.Database;
+        return IsFullAndContended(database.ServerLimit) ? database.ServerLimit
+            : IsFullAndContended(pool.User.ServerLimit) ? pool.User.ServerLimit
+            : database.Host is { } hostLimit
+            && hostLimit.Total.IsContended(now)
+            && hostLimit.IsFull
+            && HostLimit.IsAboveGuarantee(database)
+                ? hostLimit.Total
+            : null;
+
+        bool IsFullAndContended(ConnectionLimit limit) =>
+            limit.IsContended(now) && limit.Max > 0 && limit.Count >= limit.Max;
+    }
+
+    /// <summary>Acquires a slot under a limit of the database or the user, unless it is reserved.</summary>
+    private bool TryAcquire(ConnectionLimit limit, ServerKind kind, SlotPriority priority, long now)
+    {
+        var max = limit.Max;
+        var (reserved, _) = pool.Set.LimitQueue.CountReservedAhead(pool, kind, priority, limit, now);
+        return reserved == 0 ? limit.TryAcquire() : reserved < max && limit.TryAcquire(max - reserved);
+    }
+
+    private void ReleaseLocal(ServerKind kind)
+    {
+        pool.User.ServerLimit.Release();
+        pool.Database.ServerLimit.Release();
+        ReleaseClusterShare(kind);
+    }
+
+    private void MarkActive()
+    {
+        pool.Database.ActivePools.Add(pool);
+        pool.User.ActivePools.Add(pool);
+    }
+
+    private void ReleaseClusterShare(ServerKind kind)
+    {
+        if (kind != ServerKind.Listening)
+            pool.ClusterShare.Release();
+    }
+}

@@ -1,0 +1,42 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The recent requests of a pool at shared limits. They tell steady demand from a single request, which keeps the
+/// number of reconnects low. Times are timestamps of the clock. Any thread: a stale value costs one reconnect at most.
+/// </summary>
+internal sealed class SlotDemandHistory(SharedLimitQueue queue)
+{
+    private const long Never = long.MinValue / 2;
+
+    private long _closedAt = Never;
+    private int _quickReopens;
+    private long _rejectedSince = Never;
+    private long _rejectedAt = Never;
+
+    /// <summary>
+    /// The pool has repeatedly needed a server soon after its last one was closed. It keeps the next one for a whole
+    /// turn, even between two requests.
+    /// </summary>
+    internal bool IsBusy => _quickReopens >= 2;
+
+    /// <summary>The pool has been rejected again and again for a while.</summary>
+    internal bool IsStarved => _rejectedAt - _rejectedSince >= queue.GracePeriod;
+
+    internal void OnServerClosed(long now) => _closedAt = now;
+
+    /// <summary>Records that the pool has no server and needs one.</summary>
+    internal void OnFirstServerNeeded(long now)
+    {
+        if (_closedAt != Never)
+            _quickReopens = now - _closedAt < queue.TimeSlice ? Math.Min(_quickReopens + 1, 2) : 0;
+        _closedAt = Never;
+    }
+
+    /// <summary>Records a rejection. A pool with waiting clients asks at least three times a second.</summary>
+    internal void OnRejected(long now)
+    {
+        if (now - _rejectedAt > queue.TimeSlice / 2)
+            _rejectedSince = now;
+        _rejectedAt = now;
+    }
+}

@@ -1,0 +1,82 @@
+using Dcp.Server.Config;
+using Dcp.Server.PoolSizing;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Sizes a pool automatically (pool_size = auto): measures the pool a few times a second, and applies the
+/// size that the controller chooses. One thread measures; any thread may read.
+/// </summary>
+internal sealed class PoolAutoSizer(SizeBounds bounds)
+{
+    /// <summary>Shortest time between two measurements. Shorter ones would contain too little.</summary>
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(250);
+
+    private long _sampledAt;
+    private long _transactions;
+    private long _leaseTime;
+    private int _loggedSize = bounds.InitialSize;
+
+    /// <summary>Maximum number of servers in use.</summary>
+    internal int Size => Controller.Size;
+
+    /// <summary>
+    /// Maximum number of open servers. Servers of a larger size stay open while a smaller one is tried.
+    /// </summary>
+    internal int MaxOpen => Controller.MaxProbedSize;
+
+    /// <summary>Number of times that the best size has changed.</summary>
+    internal long ChangeCount { get; private set; }
+
+    /// <summary>
+    /// The controller's current state, for the console. Its statistics may be from slightly different moments.
+    /// </summary>
+    internal SizeController Controller { get; } = new(bounds);
+
+    /// <summary>The last load that the database reported.</summary>
+    internal DatabaseLoad Load { get; private set; } = DatabaseLoad.None;
+
+    /// <summary>Measures the pool if it is time. One thread.</summary>
+    internal void Update(Pool pool, SizeBounds newBounds)
+    {
+        var loadMonitor = pool.Database.LoadMonitor ??= new DatabaseLoadMonitor(pool.Set, pool.Database);
+        var clock = pool.Reactors[0].Clock;
+        var now = clock.GetTimestamp();
+        var elapsed = clock.GetElapsedTime(_sampledAt, now);
+        if (_sampledAt != 0 && elapsed < s_minInterval)
+            return;
+        Load = loadMonitor.Current;
+        Counters sum = new();
+        foreach (var counters in pool.CountersByReactor)
+            counters.AddTo(sum);
+        loadMonitor.OnHeartbeat(isUsed: sum.Transactions != _transactions || pool.HasWaiters);
+        SizeSample sample = new(
+            elapsed.TotalSeconds,
+            sum.Transactions - _transactions,
+            (double)(sum.TransactionTime - _leaseTime) / clock.TimestampFrequency,
+            pool.HasWaiters,
+            Load.Pressure
+        );
+        var isFirst = _sampledAt == 0;
+        _sampledAt = now;
+        _transactions = sum.Transactions;
+        _leaseTime = sum.TransactionTime;
+        Controller.SetBounds(HostLimit.ClampBounds(pool, newBounds));
+        if (!isFirst)
+            Controller.AddSample(sample);
+        if (Controller.Center == _loggedSize)
+            return;
+        pool.Set.Log.PoolSized(
+            $"{pool.Database.Name}/{pool.User.Name}",
+            _loggedSize,
+            Controller.Center,
+            Controller.Phase.ToLabel(),
+            Controller.Throughput,
+            Controller.Elasticity,
+            Load.Text
+        );
+        _loggedSize = Controller.Center;
+        ChangeCount++;
+    }
+}

@@ -1,0 +1,116 @@
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Pools;
+
+/// <content>
+/// Servers that have to go although no client has released them.
+/// </content>
+internal sealed partial class PoolScheduler
+{
+    /// <summary>
+    /// Handles an idle server that was lost or sent something that it may not. The decision may have a pause before a
+    /// server is opened for the minimum. It is Wait if a client has just taken the server, and will notice the error.
+    /// </summary>
+    internal PoolDecision OnIdleServerLost(PooledServer server, string reason, long now)
+    {
+        if (server.State != ServerState.Idle)
+            return PoolDecision.Wait("it is in use");
+        Move(server, ServerState.Active);
+
+        // A server that closes soon after its login is probably followed by others: without a pause, forever.
+        var pause = _time.ToTicks(LoginBackoff.InitialDelay);
+        if (server.HasServed || now - server.ConnectedAt >= pause)
+            return PoolDecision.Close(server, reason);
+        _nextMinimumOpenAt = now + pause;
+        return PoolDecision.Close(server, reason) with { RetryDelay = LoginBackoff.InitialDelay };
+    }
+
+    /// <summary>Decides which servers to close because they are too old, too many, or were idle for too long.</summary>
+    /// <param name="hasClients">The pool has clients, waiting or not.</param>
+    internal IReadOnlyList<PoolDecision> OnHeartbeat(long now, bool hasClients)
+    {
+        Overload.OnHeartbeat(now);
+        List<PoolDecision> closing = [];
+        var idleTimeout = _time.ToTicks(_settings.ServerIdleTimeout);
+        foreach (var server in _shared.Idle)
+        {
+            if (GetCloseReason(server, now, closing.Count) is { } reason)
+            {
+                closing.Add(PoolDecision.Close(server, reason));
+                if (reason == PoolReason.LifetimeExpired)
+                    break;
+            }
+            else if (
+                idleTimeout > 0
+                && OpenCount - closing.Count > _constraints.MinServers
+                && now - server.IdleSince >= idleTimeout
+            )
+            {
+                closing.Add(PoolDecision.Close(server, PoolReason.IdleTimeout));
+            }
+        }
+
+        foreach (var decision in closing)
+            Move(decision.Server!, ServerState.Active);
+        UnusedSince = hasClients || Servers.Any() ? null : UnusedSince ?? now;
+        return closing;
+    }
+
+    /// <summary>
+    /// Marks all servers, or those of one target, to be closed. Returns the idle ones, which are closed now. The others
+    /// are closed when they come back.
+    /// </summary>
+    internal IReadOnlyList<PooledServer> MarkForClose(TargetState? target, string reason)
+    {
+        LastResponseAt = long.MinValue;
+        foreach (var server in Servers)
+        {
+            if (target is null || ReferenceEquals(server.TargetState, target))
+                server.CloseReason ??= reason;
+        }
+
+        return RemoveIdle(target);
+    }
+
+    /// <summary>Removes and returns the idle servers, of one target or of all.</summary>
+    internal IReadOnlyList<PooledServer> RemoveIdle(TargetState? target = null)
+    {
+        PooledServer[] idle =
+        [
+            .. _shared.Idle.Where(server => target is null || ReferenceEquals(server.TargetState, target)),
+        ];
+        foreach (var server in idle)
+            Move(server, ServerState.Active);
+        return idle;
+    }
+
+    /// <summary>Removes the server that has been idle longest, to be closed. Null if none is idle.</summary>
+    internal PooledServer? EvictOldestIdle(string reason)
+    {
+        if (_shared.PeekIdle(oldest: true) is not { } oldest)
+            return null;
+        oldest.CloseReason ??= reason;
+        Move(oldest, ServerState.Active);
+        return oldest;
+    }
+
+    /// <summary>
+    /// Moves a server away from a target that has more than its share: closes an idle one now, or marks a busy one to
+    /// be closed later. Another is opened on the target that lacks it. Null if there is none.
+    /// </summary>
+    internal PoolDecision? RebalanceOne(TargetState from, bool onlyIdle)
+    {
+        var onTarget = Servers.Where(server => ReferenceEquals(server.TargetState, from)).ToList();
+        if (onTarget.Find(server => server.State == ServerState.Idle) is { } idle)
+        {
+            idle.CloseReason = PoolReason.Rebalanced;
+            Move(idle, ServerState.Active);
+            return PoolDecision.Close(idle, PoolReason.Rebalanced);
+        }
+
+        if (onlyIdle || onTarget.Find(server => server.CloseReason is null) is not { } busy)
+            return null;
+        busy.CloseReason = PoolReason.Rebalanced;
+        return PoolDecision.Wait("it is in use");
+    }
+}

@@ -1,0 +1,520 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Decides for a pool which client gets which server, and when a server is opened, checked or closed. Events go in, a
+/// decision with its reason comes out, and the pool carries it out. It has no clock, no IO and no threads: the caller
+/// passes the time (a timestamp) and holds the pool's lock.
+/// </summary>
+/// <remarks>
+/// No state is kept twice: the number of servers in a state is the length of its list. Servers are closed in two steps,
+/// because they count until they are gone. A server that is to be closed is in use until <see cref="TryMarkClosed"/>.
+/// </remarks>
+internal sealed partial class PoolScheduler
+{
+    private readonly IPoolConstraints _constraints;
+    private readonly PoolTime _time;
+    private readonly int _reactorCount;
+    private readonly LoginBackoff _loginBackoff;
+    private readonly WaitQueue _queue;
+
+    /// <summary>Servers by kind (<see cref="ServerKind"/>).</summary>
+    private readonly ServerLists _shared;
+    private readonly ServerLists _dedicated = new(0);
+    private readonly ServerLists _inherited = new(0);
+    private readonly ServerLists _listening = new(0);
+    private PoolerSettings _settings;
+    private ServerLifetimePolicy _lifetime;
+    private long _checkDelay;
+    private bool _isRoundRobin;
+
+    /// <summary>Maximum number of servers in use at a time, if the size is automatic; otherwise 0.</summary>
+    private int _maxInUse;
+
+    /// <summary>Maximum number of open servers, without the reserve; 0 for none.</summary>
+    private int _maxOpen;
+
+    /// <summary>
+    /// The time before which no server is opened for the minimum. Waiting clients have pauses of their own.
+    /// </summary>
+    private long _nextMinimumOpenAt = long.MinValue;
+
+    /// <summary>Number of servers to open because others were closed to be moved.</summary>
+    private int _pendingReplacements;
+
+    /// <summary>The pool knows when servers may be opened again, and will ask then.</summary>
+    private bool _isRetryScheduled;
+
+    internal PoolScheduler(int reactorCount, PoolTime time, PoolerSettings settings, IPoolConstraints constraints)
+    {
+        _reactorCount = reactorCount;
+        _time = time;
+        _constraints = constraints;
+        _loginBackoff = new LoginBackoff(time);
+        _queue = new WaitQueue(reactorCount);
+        Overload = new OverloadController(_queue, time);
+        _shared = new ServerLists(reactorCount);
+        _settings = settings;
+        Settings = settings;
+        if (settings.AutoSize is { } bounds)
+            SetAutoSize(bounds.InitialSize, bounds.InitialSize);
+    }
+
+    internal PoolerSettings Settings
+    {
+        get => _settings;
+        set
+        {
+            _settings = value;
+            _lifetime.Configure(value, _time);
+            Overload.CanShed = value.LoadShedding;
+            _isRoundRobin = value.ServerRoundRobin;
+            _checkDelay = value.CheckQuery is null ? long.MaxValue : _time.ToTicks(value.ServerCheckDelay);
+            if (_maxInUse == 0)
+                _maxOpen = value.PoolSize;
+        }
+    }
+
+    /// <summary>Applies the current size of an auto-sized pool; 0 if the size is fixed.</summary>
+    /// <param name="size">Maximum number of servers in use.</param>
+    /// <param name="ceiling">Maximum number of open servers. With one limit for all sizes that are tried, no server is
+    /// opened or closed for a try.</param>
+    internal void SetAutoSize(int size, int ceiling, int overflow = 0) =>
+        (_maxInUse, _maxOpen) = size > 0 ? (size + overflow, ceiling + overflow) : (0, _settings.PoolSize + overflow);
+
+    /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
+    internal int WaitingCount => _queue.Count + _queue.DedicatedCount;
+
+    internal OverloadController Overload { get; }
+
+    internal bool HasWaiters => _queue.Count > 0;
+
+    /// <summary>The error of the last login to the database; null if it succeeded.</summary>
+    internal PoolError? LoginFailure => _loginBackoff.Failure;
+
+    /// <summary>The time of the last request that the database has answered, unless a server was lost since.</summary>
+    internal long LastResponseAt { get; private set; } = long.MinValue;
+
+    /// <summary>The pool has no server and no waiting client.</summary>
+    internal bool IsUnused => WaitingCount == 0 && Listening.Count == 0 && !Servers.Any();
+
+    internal long? OldestWaitSince =>
+        (_queue.First(ServerKind.Shared) ?? _queue.First(ServerKind.Dedicated))?.WaitingSince;
+
+    /// <summary>The number of shared servers, and the times of the one that has been idle longest, if any.</summary>
+    internal (int Count, (long ConnectedAt, long IdleSince)? Idle) EvictionInfo =>
+        (_shared.Count, _shared.PeekIdle(oldest: true) is { } idle ? (idle.ConnectedAt, idle.IdleSince) : null);
+
+    /// <summary>The time at which <see cref="OnHeartbeat"/> first saw neither client nor server.</summary>
+    internal long? UnusedSince { get; private set; }
+
+    /// <summary>The number of servers that clients use, or would use if there were more.</summary>
+    internal int Demand
+    {
+        get
+        {
+            var used = Servers.Count() - CountInState(ServerState.Idle);
+            return Math.Max(used, used - CountInState(ServerState.New) + WaitingCount);
+        }
+    }
+
+    /// <summary>All servers except those that listen: first the shared ones, in the order of opening.</summary>
+    internal IEnumerable<PooledServer> Servers => _shared.All.Concat(_dedicated.All).Concat(_inherited.All);
+
+    internal IReadOnlyList<PooledServer> Listening => _listening.All;
+
+    /// <summary>The number of <see cref="Servers"/> in this state.</summary>
+    internal int CountInState(ServerState state) =>
+        _shared.CountInState(state) + _dedicated.CountInState(state) + _inherited.CountInState(state);
+
+    internal int CountNeedingCheck(long now) => _shared.Idle.Count(server => NeedsCheck(server, now));
+
+    /// <summary>The number of servers that the pool's size counts.</summary>
+    private int OpenCount => _shared.Count + _dedicated.Count;
+
+    internal int InUseCount => OpenCount - _shared.IdleCount;
+
+    private bool IsAtMaxOpen => _maxOpen > 0 && OpenCount >= _maxOpen;
+
+    /// <summary>An automatic size has no reserve.</summary>
+    private int ReserveSize => _maxInUse > 0 ? 0 : _settings.ReserveServers;
+
+    /// <summary>All servers that may be in use at a time are in use, or about to be.</summary>
+    private bool IsAtMaxInUse => _maxInUse > 0 && InUseCount >= _maxInUse;
+
+    /// <summary>No idle server can be used and none opened: the usual state when clients wait.</summary>
+    private bool IsSaturated =>
+        (_shared.IdleCount == 0 || IsAtMaxInUse)
+        && _maxOpen > 0
+        && OpenCount >= _maxOpen + ReserveSize
+        && _queue.HasOnlyShared;
+
+    /// <summary>A server is being closed because another client needs its slot.</summary>
+    private bool IsEvicting => _shared.All.Any(server => PoolReason.IsEviction(server.CloseReason));
+
+    /// <summary>
+    /// Number of positions by which a client may overtake one on another reactor. No client waits for more than twice
+    /// as many as were before it. Without this, servers would always move, and all to the same reactor: clients that
+    /// arrive together also wait together, and the reactors would work in turns.
+    /// </summary>
+    private int MaxOvertake => Math.Max(2 * _shared.Count, _queue.Count);
+
+    /// <summary>Gives a client that wants a server an idle one, or lets it wait.</summary>
+    internal PoolDecision Acquire(Waiter client, long now)
+    {
+        client.Begin(now);
+        if (client.Kind == ServerKind.Shared)
+        {
+            if (_queue.Count == 0 && !_constraints.IsPaused && !IsAtMaxInUse && FindIdle(client, now) is { } server)
+                return Assign(server, client, now);
+            if (client.IsInLogin && !_loginBackoff.IsUnavailable && _loginBackoff.IsBackingOff(now) && !HasLiveServer)
+            {
+                var failure = _loginBackoff.Failure!;
+                client.Failure = failure with
+                {
+                    Message = $"server login has been failing, cached error: {failure.Message} (server_login_retry)",
+                };
+                return new PoolDecision(PoolAction.Fail, PoolReason.LoginBackoff, Client: client);
+            }
+        }
+
+        if (client.IsFinishingLogin && IsSaturated)
+            _queue.AddFirst(client);
+        else
+            _queue.Add(client);
+        // In a busy pool, there is no need to check everything else for each new client.
+        return IsSaturated ? PoolDecision.Wait(PoolReason.Full) : DecideNext(now, withMinimum: false);
+    }
+
+    /// <summary>
+    /// Removes a client from the queue. False if it is not there: a server may be on its way to it, or has arrived.
+    /// </summary>
+    internal bool RemoveWaiter(Waiter client) => _queue.Remove(client);
+
+    /// <summary>Puts a client back at the head of the queue, because its server was lost on the way.</summary>
+    internal void Requeue(Waiter client) => _queue.Requeue(client);
+
+    /// <summary>Removes the clients that can use any server from the queue, or only those in login.</summary>
+    internal IReadOnlyList<Waiter> RemoveWaiters(bool onlyInLogin) => _queue.RemoveAll(onlyInLogin);
+
+    /// <summary>
+    /// Decides about a server that came back, in sync and clean. It goes to the next client in the queue, becomes
+    /// idle, or is closed if it is too old, not wanted or surplus.
+    /// </summary>
+    /// <param name="reactorIndex">Index of the server's reactor.</param>
+    internal PoolDecision Release(PooledServer server, int reactorIndex, long now)
+    {
+        if (_queue.Count > 0)
+            Overload.OnReturned(server, InUseCount, now);
+        (server.IsBeingChecked, server.LeasedAt) = (false, null);
+        if (server.PendingCancels > 0)
+        {
+            Move(server, ServerState.BeingCanceled);
+            return PoolDecision.Wait("a cancel request is under way");
+        }
+
+        if (server.Kind != ServerKind.Shared)
+            return PoolDecision.Close(server, PoolReason.ClientLeft);
+        if (!server.IsUsable)
+            return PoolDecision.Close(server, PoolReason.ServerClosed);
+        LastResponseAt = Math.Max(LastResponseAt, server.QuietSince);
+        if ((_constraints.IsLimitExceeded ? PoolReason.AboveShare : GetCloseReason(server, now)) is { } reason)
+            return PoolDecision.Close(server, reason);
+        if (_constraints.TryYield(server, _shared.Count == 1, _queue.Count > 0, now) is { } limit)
+            return PoolDecision.Close(server, PoolReason.EvictedFor(limit));
+        var canAssign = _queue.Count > 0 && (_maxInUse == 0 || InUseCount <= _maxInUse);
+        var next = canAssign
+            ? _queue.Order?.Choose(_queue, reactorIndex, InUseCount, now) ?? _queue.ChooseFor(reactorIndex, MaxOvertake)
+            : null;
+        if (!_queue.HasOnlyShared && ShouldEvictForDedicated(next))
+        {
+            server.CloseReason = PoolReason.EvictedForSize;
+            return PoolDecision.Close(server, PoolReason.EvictedForSize);
+        }
+
+        if (next is not null)
+        {
+            _queue.Remove(next);
+            return Assign(server, next, now);
+        }
+
+        server.IdleSince = now;
+        server.ReactorIndex = reactorIndex;
+        Move(server, ServerState.Idle);
+        return new PoolDecision(PoolAction.MakeIdle, PoolReason.NoWaiters, server);
+    }
+
+    /// <summary>
+    /// The next step for waiting clients and for the minimum. The pool calls this again after each step, until there is
+    /// none.
+    /// </summary>
+    internal PoolDecision DecideNext(long now, bool withMinimum)
+    {
+        if (_constraints.IsPaused)
+            return PoolDecision.Wait(PoolReason.Paused);
+        if (_queue.First(ServerKind.Shared) is { } first && !IsAtMaxInUse)
+        {
+            if (FindIdle(first, now) is { } server)
+            {
+                _queue.Remove(first);
+                return Assign(server, first, now);
+            }
+
+            if (_shared.PeekIdle(_isRoundRobin) is { } stale && _queue.Count > CountBeingChecked())
+            {
+                stale.IsBeingChecked = true;
+                Move(stale, ServerState.Tested);
+                return new PoolDecision(PoolAction.Check, "it was idle for long", stale);
+            }
+        }
+
+        var blocker = PoolDecision.Wait(PoolReason.NoWaiters);
+        for (var client = _queue.FirstAfter(null); client is not null; client = _queue.FirstAfter(client))
+        {
+            var decision = OpenFor(client, now);
+            if (decision.Action == PoolAction.Open)
+                return decision;
+            if (!blocker.IsTemporary)
+                blocker = decision;
+        }
+
+        if (withMinimum && !blocker.IsTemporary)
+            blocker = OpenForMinimum(now);
+        return blocker.IsTemporary ? ResolveBlocker(blocker) : blocker;
+    }
+
+    /// <summary>The pause of a decision is over, so the limit is checked again.</summary>
+    internal void OnRetryDelayElapsed() => _isRetryScheduled = false;
+
+    /// <summary>Records that a new server has logged in.</summary>
+    internal void OnLoggedIn(PooledServer server)
+    {
+        if (server.Kind == ServerKind.Shared)
+            _loginBackoff.OnSuccess();
+        Move(server, ServerState.Active);
+    }
+
+    /// <summary>
+    /// Decides after a failed login. The decision has the time until the next attempt. Waiting clients get the error,
+    /// unless another server may serve them, or the database is unreachable and may come back.
+    /// </summary>
+    internal PoolDecision OnLoginFailed(ServerLoginFailure failure, TimeSpan maxDelay, long now)
+    {
+        var pause = _loginBackoff.OnFailure(failure, maxDelay, now);
+        var shouldFail =
+            !failure.IsUnreachable
+            && !HasLiveServer
+            && _loginBackoff.TryReport(failure, _settings.ServerLoginRetry, now);
+        return new PoolDecision(shouldFail ? PoolAction.Fail : PoolAction.Wait, PoolReason.LoginBackoff)
+        {
+            RetryDelay = pause,
+        };
+    }
+
+    /// <summary>Forgets failed logins, because the host or login has changed.</summary>
+    internal void ClearLoginFailure() => _loginBackoff.Reset();
+
+    /// <summary>Records that dcp asks the server something before it comes back.</summary>
+    internal void MarkTesting(PooledServer server) => Move(server, ServerState.Tested);
+
+    /// <summary>Removes a server that is gone. False if it was already removed.</summary>
+    /// <param name="isLost">The connection has broken, so the database may be down.</param>
+    internal bool TryMarkClosed(PooledServer server, bool isLost = false)
+    {
+        if (server.State == ServerState.Closed)
+            return false;
+        if (isLost)
+            LastResponseAt = long.MinValue;
+        if (server.CloseReason == PoolReason.Rebalanced)
+            _pendingReplacements++;
+        Move(server, ServerState.Closed);
+        return true;
+    }
+
+    /// <summary>Adds a server from another process, which a client has.</summary>
+    internal void Adopt(PooledServer server)
+    {
+        _loginBackoff.OnSuccess();
+        GetLists(server.Kind).Add(server);
+        Move(server, ServerState.Active);
+    }
+
+    /// <summary>Records that the pool is about to be used.</summary>
+    internal void Touch() => UnusedSince = null;
+
+    /// <summary>The server has to be checked before a client gets it.</summary>
+    internal bool NeedsCheck(PooledServer server, long now) =>
+        server.State == ServerState.Idle && now - server.IdleSince >= _checkDelay;
+
+    private ServerLists GetLists(ServerKind kind) =>
+        kind switch
+        {
+            ServerKind.Shared => _shared,
+            ServerKind.Dedicated => _dedicated,
+            ServerKind.Listening => _listening,
+            _ => _inherited,
+        };
+
+    /// <summary>
+    /// There is a server for waiting clients, which is neither one client's own nor about to be closed.
+    /// </summary>
+    private bool HasLiveServer =>
+        _shared.All.Any(server => server.State != ServerState.New && server.CloseReason is null);
+
+    private int CountBeingChecked() =>
+        _shared.CountInState(ServerState.Tested) == 0 ? 0 : _shared.Tested.Count(server => server.IsBeingChecked);
+
+    /// <summary>
+    /// An idle server that needs no check, preferably on the client's reactor. With round robin it is the next one in
+    /// turn, so that all have the same load.
+    /// </summary>
+    private PooledServer? FindIdle(Waiter client, long now)
+    {
+        if (_shared.IdleCount == 0)
+            return null;
+        var found = _isRoundRobin && client.PreferredServerId == 0 ? null : _shared.FindIdleFor(client);
+        if (found is null || NeedsCheck(found, now))
+            found = _shared.PeekIdle(_isRoundRobin);
+        return found is null || NeedsCheck(found, now) ? null : found;
+    }
+
+    private PoolDecision Assign(PooledServer server, Waiter client, long now)
+    {
+        if (server.State != ServerState.Active)
+            Move(server, ServerState.Active);
+        server.LeasedAt = now;
+        client.IsAssigned = true;
+        return new PoolDecision(PoolAction.Assign, PoolReason.ServerAvailable, server, client);
+    }
+
+    /// <summary>
+    /// The slot of a returned server is needed by a client that wants a server of its own, and has waited longer than
+    /// <paramref name="next"/>.
+    /// </summary>
+    private bool ShouldEvictForDedicated(Waiter? next) =>
+        IsAtMaxOpen
+        && _queue.First(ServerKind.Dedicated) is { } dedicated
+        && (next is null || dedicated.Sequence < next.Sequence)
+        && !IsEvicting;
+
+    /// <summary>
+    /// Opens a server for this client, the first of its kind in the queue, as far as the limits allow.
+    /// </summary>
+    private PoolDecision OpenFor(Waiter client, long now)
+    {
+        var reason = PoolReason.ClientWaiting;
+        if (client.Kind == ServerKind.Shared)
+        {
+            var opening = _shared.CountInState(ServerState.New);
+            if (_queue.Count <= opening + CountBeingChecked())
+                return PoolDecision.Wait(PoolReason.EnoughPending);
+            if (!_loginBackoff.CanStartLogin(opening, now))
+                return PoolDecision.Wait(PoolReason.LoginBackoff);
+            if (IsAtMaxInUse)
+                return PoolDecision.Wait(PoolReason.Full);
+            if (IsAtMaxOpen)
+            {
+                if (!CanUseReserve(client, now))
+                    return PoolDecision.Wait(PoolReason.Full);
+                reason = PoolReason.UsingReserve;
+            }
+        }
+        else if (client.Kind == ServerKind.Dedicated && IsAtMaxOpen)
+        {
+            return new PoolDecision(PoolAction.Evict, PoolReason.Full, Client: client);
+        }
+
+        var isFirst = client.Kind == ServerKind.Listening || GetLists(client.Kind).Count == 0;
+        if (TryAcquireSlot(client.Kind, isFirst ? SlotPriority.FirstServer : SlotPriority.Additional) is { } blocker)
+            return blocker with { Client = client };
+        if (client.Kind == ServerKind.Shared)
+            return BeginOpen(client.ReactorIndex, null, reason);
+        _queue.Remove(client);
+        client.IsAssigned = true;
+        return BeginOpen(client.ReactorIndex, client, reason);
+    }
+
+    private bool CanUseReserve(Waiter client, long now) =>
+        OpenCount < _maxOpen + ReserveSize && now - client.WaitingSince >= _time.ToTicks(_settings.ReservePoolTimeout);
+
+    private PoolDecision OpenForMinimum(long now)
+    {
+        if (!_loginBackoff.CanStartLogin(_shared.CountInState(ServerState.New), now))
+            return PoolDecision.Wait(PoolReason.LoginBackoff);
+        var isBelowMinimum = OpenCount < _constraints.MinServers;
+        // Other clients have taken the slots of the servers that were closed to be moved.
+        if (IsAtMaxOpen)
+            _pendingReplacements = 0;
+        if (isBelowMinimum ? now < _nextMinimumOpenAt : _pendingReplacements == 0)
+            return PoolDecision.Wait(PoolReason.NoWaiters);
+        if (TryAcquireSlot(ServerKind.Shared, SlotPriority.Spare) is { } blocker)
+            return blocker.Action == PoolAction.Evict ? PoolDecision.Wait(blocker.Reason) : blocker;
+        if (!isBelowMinimum)
+            _pendingReplacements--;
+        return BeginOpen(
+            OpenCount % _reactorCount,
+            null,
+            isBelowMinimum ? PoolReason.BelowMinimum : PoolReason.Rebalanced
+        );
+    }
+
+    /// <summary>Acquires a slot under the shared limits. Null if there was one.</summary>
+    private PoolDecision? TryAcquireSlot(ServerKind kind, SlotPriority priority) =>
+        _constraints.TryAcquire(kind, priority) switch
+        {
+            null => null,
+            (null, var pause) => PoolDecision.Wait(PoolReason.RateLimited) with { RetryDelay = pause },
+            var (limit, _) => new PoolDecision(PoolAction.Evict, PoolReason.SharedLimitReached) { Limit = limit },
+        };
+
+    /// <summary>
+    /// Removes an obstacle to opening a server. At a limit, an idle server is closed: one of this pool if the client
+    /// cannot use it, or else one of another pool under that limit.
+    /// </summary>
+    private PoolDecision ResolveBlocker(PoolDecision blocker)
+    {
+        if (blocker.Action == PoolAction.Wait)
+        {
+            var wasScheduled = _isRetryScheduled;
+            _isRetryScheduled = true;
+            return wasScheduled ? PoolDecision.Wait(blocker.Reason) : blocker;
+        }
+
+        if (blocker.Client!.Kind != ServerKind.Shared)
+        {
+            if (IsEvicting)
+                return PoolDecision.Wait(blocker.Reason);
+            var reason = PoolReason.EvictedFor(blocker.Limit);
+            if (EvictOldestIdle(reason) is { } idle)
+                return PoolDecision.Close(idle, reason);
+        }
+
+        return blocker.Limit is null ? PoolDecision.Wait(blocker.Reason) : blocker;
+    }
+
+    private PoolDecision BeginOpen(int reactorIndex, Waiter? client, string reason)
+    {
+        var server = _constraints.CreateServer(reactorIndex, client);
+        GetLists(server.Kind).Add(server);
+        return new PoolDecision(PoolAction.Open, reason, server, client);
+    }
+
+    /// <summary>
+    /// The reason to close a server; null if it may stay. Whether the server is usable is not checked here, because
+    /// only its own reactor may do that.
+    /// </summary>
+    /// <param name="closing">Number of servers that are already about to be closed.</param>
+    private string? GetCloseReason(PooledServer server, long now, int closing = 0)
+    {
+        if (server.CloseReason is { } reason)
+            return reason;
+        if (_constraints.IsPaused)
+            return PoolReason.Paused;
+        if (_maxOpen > 0 && OpenCount - closing > _maxOpen + (_queue.Count > 0 ? _settings.ReserveServers : 0))
+            return PoolReason.AboveSize;
+        return _lifetime.TryRetire(server, _maxOpen, now) ? PoolReason.LifetimeExpired : null;
+    }
+
+    private void Move(PooledServer server, ServerState to) => GetLists(server.Kind).Move(server, to);
+}

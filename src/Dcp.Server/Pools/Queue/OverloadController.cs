@@ -1,0 +1,134 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The overload of a pool. It begins with <see cref="WastedWorkDetector"/>, and ends when clients no longer time out.
+/// Under the pool's lock.
+/// </summary>
+internal sealed class OverloadController(WaitQueue queue, PoolTime time)
+{
+    private readonly WastedWorkDetector _waste = new(time);
+    private readonly OverloadTimeout _timeout = new();
+
+    /// <summary>Exists during an overload, whichever order the queue has.</summary>
+    private SheddingEvaluator? _evaluator;
+
+    /// <summary>The queue may change its order (load_shedding).</summary>
+    internal bool CanShed { get; set; }
+
+    /// <summary>The pool sheds load, and clients are waiting now.</summary>
+    internal bool IsShedding => queue is { Order: not null, Count: > 0 };
+
+    /// <summary>The requests that were given up so far because of the queue, or rejected after queue_timeout.</summary>
+    internal AbandonedRequests Abandoned { get; private set; }
+
+    /// <summary>Records that a server has come back while clients are waiting.</summary>
+    /// <param name="serverCount">The number of the pool's servers.</param>
+    internal void OnReturned(PooledServer server, int serverCount, long now)
+    {
+        if (server.LeasedAt is not { } leasedAt)
+            return;
+        var duration = Math.Max(0, now - leasedAt);
+        _waste.AddSuccess(duration);
+        _evaluator?.AddServed(duration, isSuccess: true);
+        Evaluate(serverCount, now);
+    }
+
+    /// <summary>Records that a client has given up a request that was still in the queue.</summary>
+    internal void OnLeftQueue(Waiter client, long now)
+    {
+        RecordAbandoned(client, now);
+        _evaluator?.AddUnserved();
+    }
+
+    /// <summary>
+    /// Records a request that was rejected after queue_timeout. It counts as wasted, because the operator has declared
+    /// such a wait to be too long.
+    /// </summary>
+    internal void OnRejected(Waiter client, int serverCount, long now)
+    {
+        RecordAbandoned(client, now);
+        _waste.AddAbandoned(now - client.WaitingSince, duration: 0);
+        Evaluate(serverCount, now);
+    }
+
+    /// <summary>
+    /// Records that a client has given up the transaction on this server. Only the first call counts.
+    /// </summary>
+    internal void OnAbandoned(Waiter client, PooledServer server, int serverCount, long now)
+    {
+        if (server.LeasedAt is not { } leasedAt)
+            return;
+        server.LeasedAt = null;
+        var (waited, duration) = (leasedAt - client.WaitingSince, Math.Max(0, now - leasedAt));
+        if (waited > duration)
+            RecordAbandoned(client, now);
+        if (queue.Count == 0)
+            return;
+        _waste.AddAbandoned(waited, duration);
+        // The short time of a transaction that was served too late says nothing about its duration.
+        if (waited <= duration)
+            _evaluator?.AddServed(duration, isSuccess: false);
+        Evaluate(serverCount, now);
+    }
+
+    /// <summary>Sets the application of a client, which may have just begun to wait.</summary>
+    internal void SetApplication(Waiter client, string application, bool isBackground)
+    {
+        var order = client.OverloadNode?.Queue is null ? null : queue.Order;
+        order?.Remove(client);
+        (client.Application, client.IsBackground) = (application, isBackground);
+        order?.Add(client);
+    }
+
+    /// <summary>Ends an overload that is over, or chooses its better order. Called a few times a second.</summary>
+    internal void OnHeartbeat(long now)
+    {
+        if (CanShed && _timeout.HasRecentTimeouts(now))
+            _evaluator?.Update(period: _timeout.Value, queue.Count, now);
+        else
+            _evaluator = null;
+        ApplyOrder(now);
+    }
+
+    private void RecordAbandoned(Waiter client, long now)
+    {
+        Abandoned = new AbandonedRequests(
+            Abandoned.Count + 1,
+            Abandoned.TotalWait + now - client.WaitingSince,
+            client.Application
+        );
+        if (_evaluator is not null)
+            _timeout.OnAbandoned(now - client.WaitingSince, now);
+    }
+
+    private void Evaluate(int serverCount, long now)
+    {
+        if (_waste.Evaluate(serverCount, now) is not { } timeout || !CanShed)
+            return;
+        _timeout.Set(timeout, now);
+        _evaluator ??= new SheddingEvaluator(queue.Count, now);
+        ApplyOrder(now);
+    }
+
+    private void ApplyOrder(long now)
+    {
+        var shouldShed = _evaluator is { PrefersFifo: false };
+        if (shouldShed && queue.Order is null)
+        {
+            queue.Order = new OverloadOrder(_timeout, _waste, time, now);
+            foreach (var client in queue.All.OrderBy(client => client.Sequence))
+                queue.Order.Add(client);
+        }
+        else if (!shouldShed && queue.Order is { } order)
+        {
+            foreach (var client in queue.All)
+                order.Remove(client);
+            queue.Order = null;
+        }
+    }
+}
+
+/// <summary>The total of the requests that clients have given up.</summary>
+/// <param name="TotalWait">The sum of their waits, in ticks of the clock.</param>
+/// <param name="Application">The application of the last one.</param>
+internal readonly record struct AbandonedRequests(long Count, long TotalWait, string? Application);

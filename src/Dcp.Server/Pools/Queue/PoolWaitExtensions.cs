@@ -1,0 +1,60 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>Ends a client's wait in a pool's queue without a server.</summary>
+internal static class PoolWaitExtensions
+{
+    /// <summary>
+    /// Ends the wait of a client that will never want a server again, because of a timeout or its disconnection. A
+    /// server that is on its way is released when it arrives. On the waiter's reactor.
+    /// </summary>
+    internal static void AbandonWait(this Pool pool, Waiter waiter)
+    {
+        if (!pool.TryCancelWait(waiter))
+            waiter.IsAbandoned = true;
+    }
+
+    /// <summary>
+    /// Ends the wait of a client that may want a server later. False if one is on its way, and will arrive. On the
+    /// waiter's reactor.
+    /// </summary>
+    internal static bool TryCancelWait(this Pool pool, Waiter waiter)
+    {
+        // The claim of other clients lapses later, so that those that give up and retry keep their pool's turn.
+        if (waiter.Kind != ServerKind.Shared)
+            pool.Set.LimitQueue.Remove(pool, waiter.Kind);
+        // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
+        if (pool.WithLock(scheduler => scheduler.RemoveWaiter(waiter)))
+            return true;
+        if (waiter.IsAssigned)
+            return false;
+        if (waiter.Server is not { } server)
+            return true;
+        waiter.Server = null;
+        if (server.DedicatedStartup is null)
+            pool.Return(server);
+        else
+            pool.Discard(server, PoolReason.ClientLeft);
+        return true;
+    }
+
+    /// <summary>
+    /// Ends the wait of all clients with <paramref name="error"/>, or only of those in login. Any thread.
+    /// </summary>
+    internal static void FailWaiters(this Pool pool, PoolError error, bool onlyInLogin)
+    {
+        var removed = pool.WithLock(scheduler =>
+            scheduler.RemoveWaiters(onlyInLogin).Select(client => (Client: client, Sequence: client.Sequence)).ToArray()
+        );
+        foreach (var (client, sequence) in removed)
+        {
+            client.Reactor.Post(() =>
+            {
+                // The client may have ended this wait meanwhile, and begun another one.
+                if (client.Sequence != sequence)
+                    return;
+                client.Failure = error;
+                client.Signal.Set();
+            });
+        }
+    }
+}

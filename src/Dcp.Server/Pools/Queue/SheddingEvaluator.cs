@@ -1,0 +1,88 @@
+using System.Numerics;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Decides whether the order of arrival answers more transactions than load shedding. Times are in ticks of the clock.
+/// Under the pool's lock.
+/// </summary>
+/// <remarks>
+/// In the order of arrival, the queue grows until each transaction has only a little time left on its server. If all
+/// are alike, none finishes. But if a few slow ones cause the overload, only those fail, whereas shedding fails fast
+/// and slow ones alike. Shedding shows the full durations, from which that outcome can be predicted. Once the order of
+/// arrival is chosen, it has to keep answering more than shedding did.
+/// </remarks>
+internal sealed class SheddingEvaluator(int waitingAtStart, long since)
+{
+    /// <summary>The factor by which the prediction has to exceed shedding, because it is only a rough one.</summary>
+    private const double MinGain = 1.125;
+
+    /// <summary>Number of periods for which no prediction is made after one has not held.</summary>
+    private const int PausedPeriods = 16;
+
+    /// <summary>The period's transactions and their total duration, by the binary logarithm of the duration.</summary>
+    private readonly (int Count, long Time)[] _served = new (int, long)[64];
+
+    private long _periodStart = since;
+    private long _nextPredictionAt = long.MinValue;
+    private int _successes;
+
+    /// <summary>The requests that clients have given up in the queue, less those that waited at the start.</summary>
+    private int _unserved = -waitingAtStart;
+
+    /// <summary>The successes per tick in the last period of shedding.</summary>
+    private double _sheddingRate;
+
+    internal bool PrefersFifo { get; private set; }
+
+    internal void AddServed(long duration, bool isSuccess)
+    {
+        ref var bucket = ref _served[BitOperations.Log2((ulong)duration)];
+        bucket = (bucket.Count + 1, bucket.Time + duration);
+        _successes += isSuccess ? 1 : 0;
+    }
+
+    internal void AddUnserved() => _unserved++;
+
+    /// <summary>Decides again if the period has lasted this long.</summary>
+    internal void Update(long period, int waiting, long now)
+    {
+        if (now - _periodStart < period)
+            return;
+        var rate = (double)_successes / (now - _periodStart);
+        if (!PrefersFifo)
+        {
+            _sheddingRate = rate;
+            PrefersFifo = now >= _nextPredictionAt && PredictFifoSuccesses(_unserved + waiting) > _successes * MinGain;
+        }
+        else if (rate <= _sheddingRate)
+        {
+            (PrefersFifo, _nextPredictionAt) = (false, now + (PausedPeriods * period));
+        }
+
+        Array.Clear(_served);
+        (_periodStart, _successes, _unserved) = (now, 0, -waiting);
+    }
+
+    /// <summary>
+    /// The number of successes if every request had been served, and cut off after the time that the servers can afford
+    /// for each.
+    /// </summary>
+    private double PredictFifoSuccesses(int unserved)
+    {
+        var (count, time) = (_served.Sum(bucket => bucket.Count), _served.Sum(bucket => bucket.Time));
+        if (count == 0 || unserved <= 0)
+            return 0;
+        var demand = (double)(count + unserved) / count;
+        var (finished, spent) = (0, 0L);
+        foreach (var bucket in _served.Where(bucket => bucket.Count > 0))
+        {
+            var cutOff = (double)bucket.Time / bucket.Count;
+            if ((spent + (cutOff * (count - finished))) * demand > time)
+                break;
+            (finished, spent) = (finished + bucket.Count, spent + bucket.Time);
+        }
+
+        return finished * demand;
+    }
+}

@@ -1,0 +1,186 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The queue of a pool: all clients that wait for a server of any kind, numbered in the order of arrival. Clients that
+/// can use any server are kept by reactor. So a free server quickly finds the client that has waited longest on its own
+/// reactor, and the one that has waited longest of all. And the lists of one reactor stay in the caches of one core.
+/// Under the pool's lock.
+/// </summary>
+internal sealed class WaitQueue
+{
+    private readonly IntrusiveList<Waiter>[] _queues;
+    private readonly IntrusiveList<Waiter> _dedicated = new();
+    private readonly IntrusiveList<Waiter> _listening = new();
+
+    /// <summary>For each queue, the number of the first client; <see cref="long.MaxValue"/> if it is empty.</summary>
+    private readonly long[] _headSequences;
+
+    /// <summary>The number of clients in the last two lists.</summary>
+    private int _nonSharedCount;
+
+    /// <summary>Begins at 1. A client that never waited has number 0, and is put back at the head.</summary>
+    private long _nextSequence = 1;
+
+    internal WaitQueue(int reactorCount)
+    {
+        _queues = [.. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<Waiter>())];
+        _headSequences = [.. Enumerable.Repeat(long.MaxValue, reactorCount)];
+    }
+
+    /// <summary>The number of clients that can use any server.</summary>
+    internal int Count { get; private set; }
+
+    /// <summary>The number of clients that want a server of their own.</summary>
+    internal int DedicatedCount => _dedicated.Count;
+
+    /// <summary>The order during an <see cref="OverloadController"/>; null for first come, first served.</summary>
+    internal OverloadOrder? Order { get; set; }
+
+    /// <summary>The last to arrive of the clients that can use any server, or null.</summary>
+    internal Waiter? Newest
+    {
+        get
+        {
+            Waiter? found = null;
+            foreach (var queue in _queues)
+            {
+                if (queue.Last is { } last && (found is null || last.Sequence > found.Sequence))
+                    found = last;
+            }
+
+            return found;
+        }
+    }
+
+    /// <summary>No client waits for a server that would have to be opened for it.</summary>
+    internal bool HasOnlyShared => _nonSharedCount == 0;
+
+    /// <summary>All clients that can use any server. Those of one reactor are in their order.</summary>
+    internal IEnumerable<Waiter> All => _queues.SelectMany(queue => queue.All);
+
+    /// <summary>The client that has waited longest for a kind of server, or null.</summary>
+    internal Waiter? First(ServerKind kind) =>
+        kind switch
+        {
+            ServerKind.Shared => Count == 0 ? null : _queues[FindOldestQueue()].First,
+            ServerKind.Dedicated => _dedicated.First,
+            _ => _listening.First,
+        };
+
+    /// <summary>
+    /// The first client of each kind, in the order of arrival. Call it with null first, then with the last result,
+    /// until it returns null.
+    /// </summary>
+    internal Waiter? FirstAfter(Waiter? last)
+    {
+        var after = last?.Sequence ?? long.MinValue;
+        Waiter? found = null;
+        for (var kind = ServerKind.Shared; kind <= ServerKind.Listening; kind++)
+        {
+            if (
+                First(kind) is { } first
+                && first.Sequence > after
+                && (found is null || first.Sequence < found.Sequence)
+            )
+                found = first;
+        }
+
+        return found;
+    }
+
+    /// <summary>Adds a client at the end.</summary>
+    internal void Add(Waiter client)
+    {
+        client.Sequence = _nextSequence++;
+        var queue = GetQueue(client);
+        queue.AddLast(client);
+        OnAdded(client, queue, isFirst: false);
+    }
+
+    /// <summary>Adds a client in front of all others.</summary>
+    internal void AddFirst(Waiter client)
+    {
+        client.Sequence = 0;
+        Requeue(client);
+    }
+
+    /// <summary>Puts a client back to its former position, with its old number.</summary>
+    internal void Requeue(Waiter client)
+    {
+        var queue = GetQueue(client);
+        queue.AddFirst(client);
+        OnAdded(client, queue, isFirst: true);
+    }
+
+    /// <summary>Removes a client. False if it was not waiting.</summary>
+    internal bool Remove(Waiter client)
+    {
+        if (client.List is not { } queue)
+            return false;
+        queue.Remove(client);
+        if (client.Kind != ServerKind.Shared)
+        {
+            _nonSharedCount--;
+            return true;
+        }
+
+        _headSequences[client.ReactorIndex] = queue.First?.Sequence ?? long.MaxValue;
+        Count--;
+        Order?.Remove(client);
+        return true;
+    }
+
+    /// <summary>Removes and returns the clients that can use any server, or only those in login.</summary>
+    internal Waiter[] RemoveAll(bool onlyInLogin)
+    {
+        Waiter[] removed = [.. All.Where(client => !onlyInLogin || client.IsInLogin)];
+        foreach (var client in removed)
+            Remove(client);
+        return removed;
+    }
+
+    /// <summary>
+    /// The client that gets a free server of this reactor: the one that has waited longest of all, unless one on the
+    /// same reactor came at most <paramref name="maxOvertake"/> positions later. Null if no client waits.
+    /// </summary>
+    internal Waiter? ChooseFor(int reactor, int maxOvertake)
+    {
+        if (Count == 0)
+            return null;
+        var oldest = FindOldestQueue();
+        return _queues[_headSequences[reactor] - maxOvertake <= _headSequences[oldest] ? reactor : oldest].First;
+    }
+
+    private void OnAdded(Waiter client, IntrusiveList<Waiter> queue, bool isFirst)
+    {
+        if (client.Kind != ServerKind.Shared)
+        {
+            _nonSharedCount++;
+            return;
+        }
+
+        _headSequences[client.ReactorIndex] = queue.First!.Sequence;
+        Count++;
+        Order?.Add(client, isFirst);
+    }
+
+    private IntrusiveList<Waiter> GetQueue(Waiter client) =>
+        client.Kind switch
+        {
+            ServerKind.Shared => _queues[client.ReactorIndex],
+            ServerKind.Dedicated => _dedicated,
+            _ => _listening,
+        };
+
+    private int FindOldestQueue()
+    {
+        var oldest = 0;
+        for (var i = 1; i < _headSequences.Length; i++)
+        {
+            if (_headSequences[i] < _headSequences[oldest])
+                oldest = i;
+        }
+
+        return oldest;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Numerics;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Detects that a pool's servers work for clients that time out because of the queue. Only then can another order of
+/// the queue gain anything. Times are in ticks of the clock. Under the pool's lock.
+/// </summary>
+/// <remarks>
+/// A transaction is wasted if its client gave up after spending most of its time in the queue, and if it could have
+/// finished without that wait. A transaction that has already run longer than nearly all successful ones, as behind a
+/// lock, could not. Serving such clients sooner would only let each hold a server for its whole timeout.
+/// </remarks>
+internal sealed class WastedWorkDetector(PoolTime time)
+{
+    /// <summary>An overload wastes at least one of this many transactions.</summary>
+    private const int WastedOneIn = 8;
+
+    /// <summary>A duration is usual if at least one of this many successful transactions reaches it.</summary>
+    private const int UsualOneIn = 16;
+
+    private readonly long _minWindow = time.ToTicks(TimeSpan.FromMilliseconds(250));
+
+    /// <summary>For each wasted transaction of the window, the time after which its client gave up.</summary>
+    private readonly List<long> _timeouts = [];
+
+    /// <summary>
+    /// The number of successful transactions by the binary logarithm of their duration. Each window halves it.
+    /// </summary>
+    private readonly float[] _durations = new float[64];
+
+    private long _windowStart;
+    private int _endedCount;
+
+    /// <summary>The number of the window's transactions that were given up after an unusually long time.</summary>
+    private int _stuckCount;
+
+    /// <summary>
+    /// The time in which nearly all successful transactions finish; null if none has succeeded lately.
+    /// </summary>
+    internal long? MaxUsualDuration
+    {
+        get
+        {
+            var (all, longer) = (_durations.Sum(), 0f);
+            for (var i = _durations.Length - 1; i >= 0 && all >= 1; i--)
+            {
+                if ((longer += _durations[i]) * UsualOneIn >= all)
+                    return 2L << i;
+            }
+
+            return null;
+        }
+    }
+
+    /// <summary>Counts a transaction that its client has waited for.</summary>
+    internal void AddSuccess(long duration) => _durations[BitOperations.Log2((ulong)duration)]++;
+
+    /// <summary>Counts a transaction that its client has given up.</summary>
+    /// <param name="waited">The time in the queue.</param>
+    /// <param name="duration">The time on the server.</param>
+    internal void AddAbandoned(long waited, long duration)
+    {
+        if (duration > MaxUsualDuration)
+            _stuckCount++;
+        else if (waited > duration)
+            _timeouts.Add(waited + duration);
+    }
+
+    /// <summary>
+    /// Ends the count of a transaction. Returns the clients' timeout if there is an overload now; otherwise null.
+    /// </summary>
+    /// <param name="serverCount">The number of the pool's servers. A deploy may end the clients of all at once.</param>
+    internal long? Evaluate(int serverCount, long now)
+    {
+        if (++_endedCount == 1)
+            _windowStart = now;
+        if (now - _windowStart < _minWindow)
+            return null;
+        var isOverload =
+            _timeouts.Count > Math.Max(serverCount, _stuckCount) && _timeouts.Count * WastedOneIn >= _endedCount;
+        return isOverload || _endedCount > serverCount * WastedOneIn ? EndWindow(isOverload) : null;
+    }
+
+    private long? EndWindow(bool isOverload)
+    {
+        _timeouts.Sort();
+        long? median = isOverload ? _timeouts[_timeouts.Count / 2] : null;
+        _timeouts.Clear();
+        _endedCount = _stuckCount = 0;
+        foreach (ref var count in _durations.AsSpan())
+            count /= 2;
+        return median;
+    }
+}

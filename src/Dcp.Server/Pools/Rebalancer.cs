@@ -1,0 +1,47 @@
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Gives a host that has come back its share of the existing servers, a few at a time. Without this, it would take
+/// hours until their lifetimes end. Called a few times a second, by one thread.
+/// </summary>
+internal static class Rebalancer
+{
+    /// <summary>The part of a database's servers that moves at a time: one in 50.</summary>
+    private const int BatchDivisor = 50;
+
+    internal static void Run(PoolSet pools)
+    {
+        foreach (var database in pools.Registry.Databases)
+        {
+            if (database.Targets is not { NeedsRebalance: true } targets)
+                continue;
+            RebalanceDatabase(pools, database, targets);
+        }
+    }
+
+    private static void RebalanceDatabase(PoolSet pools, Database database, TargetSet targets)
+    {
+        Pool[] all = [.. database.Pools.All];
+        var maxMoves = 1 + (targets.Members.Sum(target => target.ActiveCount) / BatchDivisor);
+        for (var moved = 0; moved < maxMoves; moved++)
+        {
+            if (targets.FindImbalance(database.Config.SessionAttrs) is not var (from, _, surplus))
+            {
+                if (moved == 0)
+                    targets.OnBalanced();
+                return;
+            }
+
+            // Servers in use may stay so for a long time.
+            if (all.Sum(pool => pool.CountRebalancing(from)) >= surplus)
+                return;
+            if (
+                !all.Any(pool => pool.TryRebalanceOne(from, onlyIdle: true))
+                && !all.Any(pool => pool.TryRebalanceOne(from, onlyIdle: false))
+            )
+                return;
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using System.Text;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Messages that an idle server sends by itself: notices, changed parameters after a reload of its configuration,
+/// notifications without a listening client, and the error before it closes the connection.
+/// </summary>
+internal static class AsyncMessages
+{
+    private const int MaxMessageLength = 16 * 1024;
+
+    /// <summary>
+    /// Reads the notifications at the beginning of the input. False if one is incomplete and its rest has to be
+    /// awaited.
+    /// </summary>
+    internal static bool TryDrainNotifications(ServerConnection server, NotificationReader? reader)
+    {
+        var connection = server.Connection!;
+        MessageScanner scanner = new(MaxMessageLength);
+        while (connection.Input is { IsEmpty: false } input && input[0] == (byte)BackendCode.NotificationResponse)
+        {
+            if (!scanner.TryReadComplete(input, out var total))
+                return input.Length > MaxMessageLength;
+            reader?.Invoke(input.Slice(MessageScanner.HeaderSize, scanner.BodyLength));
+            connection.Consume(total);
+        }
+
+        return true;
+    }
+
+    /// <summary>Reads the messages. Returns the reason if the server can no longer be used; otherwise null.</summary>
+    internal static string? Drain(ServerConnection server)
+    {
+        try
+        {
+            return DrainCore(server);
+        }
+        catch (Exception exception)
+        {
+            // An error in dcp closes this server, and does not affect the caller.
+            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            server.Connection!.MarkBroken();
+            return "internal error";
+        }
+    }
+
+    private static string? DrainCore(ServerConnection server)
+    {
+        var connection = server.Connection!;
+        MessageScanner scanner = new(MaxMessageLength);
+        while (!connection.Input.IsEmpty)
+        {
+            var input = connection.Input;
+            if (!scanner.TryReadComplete(input, out var total))
+            {
+                // An incomplete message may still be completed by the next data. The server is not usable meanwhile.
+                return input.Length > MaxMessageLength ? "idle server sent too much" : null;
+            }
+
+            var body = input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
+            switch ((BackendCode)scanner.Type)
+            {
+                case BackendCode.NoticeResponse:
+                    break;
+                case BackendCode.NotificationResponse:
+                    server.OnNotification?.Invoke(body);
+                    break;
+                case BackendCode.ParameterStatus:
+                    if (!ParameterStatusMessage.TryParse(body, out var status))
+                        return "malformed ParameterStatus from server";
+                    server.OnParameterStatus(
+                        Encoding.UTF8.GetString(status.Name),
+                        Encoding.UTF8.GetString(status.Value)
+                    );
+                    break;
+                case BackendCode.ErrorResponse:
+                    if (!ErrorFields.TryParse(body, out var error))
+                        return "malformed error from server";
+                    server.HasSentShutdown = error!.SqlState == SqlState.AdminShutdown;
+                    return $"server closed: {error.Message}";
+                default:
+                    return "unexpected message from idle server";
+            }
+
+            connection.Consume(total);
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,50 @@
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// <see cref="ServerReset"/> for a CockroachDB server. DISCARD ALL is slow in some versions and fills the log of
+/// others. RESET ALL resets custom and hidden settings, which no table lists, and fails while the session reads
+/// historical data.
+/// </summary>
+internal static class CockroachReset
+{
+    /// <summary>
+    /// Sent one by one, because CockroachDB runs several statements in one query as a transaction, and not all of these
+    /// may be in one.
+    /// </summary>
+    private static readonly string[] s_statements = ["RESET ROLE", "RESET ALL", "CLOSE ALL", "DEALLOCATE ALL"];
+
+    /// <summary>Resets the server. Returns an error if that has failed; otherwise null.</summary>
+    internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
+    {
+        var usesFollowerReads = FollowerReads.AppliesToAllServers(server.Pool.Database.Config);
+        var disableFollowerReads = usesFollowerReads
+            ? $"SET {FollowerReads.Setting} = off"
+            : $"RESET {FollowerReads.Setting}";
+        var error = await ServerQuery.RunAsync(server, disableFollowerReads);
+        // A version that does not know the setting has nothing to reset.
+        if (error?.SqlState == SqlState.UndefinedObject)
+            error = null;
+        foreach (var statement in s_statements)
+            error ??= await ServerQuery.RunAsync(server, statement);
+        // The schema is looked up in the session's current database, which is the right one again by now.
+        error ??= await CheckTemporaryTablesAsync(server);
+        if (error is null)
+            server.Replies.OnDeallocatedAll(null);
+        return error;
+    }
+
+    /// <summary>
+    /// Finds out whether the session may have temporary tables, which only closing the connection removes reliably.
+    /// From the first one on, the session has a schema for them, whatever the current value of the setting that allows
+    /// them.
+    /// </summary>
+    private static async Task<ErrorFields?> CheckTemporaryTablesAsync(ServerConnection server)
+    {
+        var result = await ServerQuery.QueryAsync(server, "SELECT pg_catalog.pg_my_temp_schema()");
+        return result.Error is null && result.FirstValue != "0"
+            ? ErrorFields.Error(SqlState.FeatureNotSupported, "the session may have temporary tables")
+            : result.Error;
+    }
+}

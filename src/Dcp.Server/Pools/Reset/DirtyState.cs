@@ -1,0 +1,22 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// State that a server may have although no query shows it. It does no harm while the server is idle, so it is removed
+/// together with the next client's request.
+/// </summary>
+[Flags]
+internal enum DirtyState : byte
+{
+    None = 0,
+
+    /// <summary>Custom settings with unknown names, and the seed of random().</summary>
+    Settings = 1 << 0,
+
+    /// <summary>Numbers from sequences that their client has discarded.</summary>
+    Sequences = 1 << 1,
+
+    /// <summary>
+    /// Anything, because the next client must not rely on dcp having read the last one's SQL correctly.
+    /// </summary>
+    All = Settings | Sequences | 1 << 2,
+}

@@ -1,0 +1,204 @@
+using System.Security.Cryptography;
+using System.Text;
+using Dcp.Server.Config;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Removes all session state that clients have left on a server, so that the next client finds it as after a new login.
+/// For a server that is in sync and belongs to the caller. On the server's reactor.
+/// </summary>
+/// <remarks>
+/// This is not DISCARD ALL, which would also remove dcp's prepared statements and has to be sent by itself. Only
+/// closing the connection removes state of extensions and other languages: loaded libraries, dblink's connections,
+/// globals.
+/// </remarks>
+internal static class ServerReset
+{
+    private const string ResetSessionSql =
+        "RESET SESSION AUTHORIZATION;RESET ROLE;RESET ALL;CLOSE ALL;UNLISTEN *;"
+        + "SELECT pg_catalog.pg_advisory_unlock_all();DISCARD TEMP;";
+
+    private const string ListPreparedSql =
+        "SELECT name::pg_catalog.text,''::pg_catalog.text FROM pg_catalog.pg_prepared_statements WHERE from_sql";
+
+    /// <summary>
+    /// The statements for the part of <see cref="DirtyState.All"/> that is neither settings nor sequences. Statements
+    /// that were prepared by SQL could only be removed after a response, so the last one fails if there are any.
+    /// </summary>
+    internal static readonly string[] CrossUserStatements =
+    [
+        "RESET SESSION AUTHORIZATION",
+        "RESET ROLE",
+        "CLOSE ALL",
+        "UNLISTEN *",
+        "DISCARD TEMP",
+        "SELECT pg_catalog.pg_advisory_unlock_all(),(SELECT from_sql::pg_catalog.text::pg_catalog.int4 "
+            + "FROM pg_catalog.pg_prepared_statement() WHERE from_sql)",
+    ];
+
+    /// <summary>Resets the server. Returns an error if it can no longer be used; otherwise null.</summary>
+    /// <param name="keepSequences">The last client is still connected, and may ask for the sequence value that it has
+    /// just taken. <see cref="ServerConnection.SequenceOwnerId"/> keeps the value from other clients.</param>
+    internal static async Task<ErrorFields?> RunAsync(ServerConnection server, bool keepSequences = false)
+    {
+        var error = server.Dialect.CanPipelineReset
+            ? await RunOnPostgresAsync(server, keepSequences)
+            : await CockroachReset.RunAsync(server);
+        return error ?? await RestoreLoginSettingsAsync(server);
+    }
+
+    /// <summary>
+    /// Returns the server to its pool, after a reset if that is needed, and after a query about the database's
+    /// functions and views if that is due. A server that cannot be reset is closed.
+    /// </summary>
+    /// <param name="keepSequences">As for <see cref="RunAsync"/>.</param>
+    /// <param name="shouldAudit">A server that needs no reset gets an <see cref="SessionAudit"/>.</param>
+    internal static async Task ReturnAsync(
+        ServerConnection server,
+        bool needsReset,
+        bool keepSequences,
+        bool shouldAudit = false
+    )
+    {
+        var pool = server.Pool;
+        pool.MarkTesting(server);
+        var error =
+            needsReset ? await RunAsync(server, keepSequences)
+            : shouldAudit ? await SessionAudit.RunAsync(server)
+            : null;
+        if (error is not null)
+            pool.Discard(server, $"session could not be reset: {error.Message}");
+        else if (
+            pool.Database.Schema.IsRefreshDue(pool, server.Reactor.Now)
+            && !await pool.Database.Schema.RefreshAsync(server)
+        )
+            pool.Discard(server, "not in sync");
+        else
+            pool.Return(server);
+    }
+
+    /// <summary>
+    /// Returns the server to its pool after running server_reset_query, if that is not empty. The query adds to dcp's
+    /// own reset. If either fails, the server is closed.
+    /// </summary>
+    /// <param name="needsReset">The last client may have left state that dcp has no record of.</param>
+    /// <param name="shouldRefreshSchema">The catalog is due to be read.</param>
+    internal static async Task ReturnAsync(
+        ServerConnection server,
+        string query,
+        bool needsReset = true,
+        bool shouldRefreshSchema = false
+    )
+    {
+        var pool = server.Pool;
+
+        // In session pooling, an empty query leaves the state to the next client, as in PgBouncer.
+        if (query.Length == 0 && pool.Settings.PoolMode == PoolMode.Session)
+        {
+            pool.Return(server);
+            return;
+        }
+
+        pool.MarkTesting(server);
+        var error =
+            query.Length > 0 ? await RunResetQueryAsync(server, query, needsReset)
+            : needsReset ? await RunAsync(server)
+            : null;
+        if (error is not null)
+            pool.Discard(server, $"reset query failed: {error.Message}");
+        else if (shouldRefreshSchema && !await pool.Database.Schema.RefreshAsync(server))
+            pool.Discard(server, "not in sync");
+        else
+            pool.Return(server);
+    }
+
+    /// <summary>Returns these settings to their values after the login. The next client gets its own again.</summary>
+    internal static async Task<ErrorFields?> ResetSettingsAsync(ServerConnection server, string[] names)
+    {
+        var desired = server.Overrides;
+        foreach (var name in names)
+            desired = server.ConnectQueryParameters[name] is { } loginValue
+                ? desired.With(name, loginValue)
+                : desired.Without(name);
+
+        return (await SettingsRestore.RunAsync(server, desired)).Error;
+    }
+
+    /// <summary>Returns a server that is in a transaction, and owes no reply.</summary>
+    internal static async Task RollBackAsync(ServerConnection server)
+    {
+        if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
+            server.Pool.Discard(server, $"transaction could not be rolled back: {error.Message}");
+        else
+            await ReturnAsync(server, needsReset: true, keepSequences: true);
+    }
+
+    /// <summary>
+    /// A new seed for random(), so that the next client's numbers do not follow from another's setseed().
+    /// </summary>
+    internal static string NewSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
+
+    /// <summary>Gives a server without settings those of its login.</summary>
+    private static async Task<ErrorFields?> RestoreLoginSettingsAsync(ServerConnection server)
+    {
+        var error = server.IsUsable ? await SettingsRestore.SetAsync(server, server.ConnectQueryParameters) : null;
+        if (error is not null || !server.IsUsable)
+            return error ?? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync");
+        server.OnReset();
+        return null;
+    }
+
+    private static async Task<ErrorFields?> RunResetQueryAsync(ServerConnection server, string query, bool needsReset)
+    {
+        var analysis = SqlAnalysis.Analyze(
+            Encoding.UTF8.GetBytes(query),
+            server.Reported.Rules,
+            server.Pool.Database.Schema.Effects
+        );
+        var discardsAll =
+            analysis.HasAny(SqlTraits.LocallyAnswerable) && analysis.Steps is [{ Kind: StepKind.DiscardAll }];
+        if (discardsAll && !server.Dialect.HasFastDiscardAll)
+            return await RunAsync(server);
+
+        if (await ServerQuery.RunAsync(server, query) is { } error)
+            return error;
+
+        if (discardsAll)
+        {
+            server.SequenceOwnerId = 0;
+            return await RestoreLoginSettingsAsync(server);
+        }
+
+        // dcp's record of the server is only still right if the query cannot have changed anything in it.
+        var harmless = StateEffects.ReleasesState | StateEffects.Transient;
+        if (server is { Overrides.Count: 0, SqlPrepared.Count: 0, Channels.IsEmpty: true })
+            harmless |= StateEffects.Resets | StateEffects.Deallocates | StateEffects.Unlistens;
+
+        return !server.IsUsable ? ErrorFields.Fatal(SqlState.ConnectionFailure, "not in sync")
+            : needsReset || (analysis.AllEffects & ~harmless) != 0 ? await RunAsync(server)
+            : null;
+    }
+
+    private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepSequences)
+    {
+        var sequences = keepSequences ? "" : "DISCARD SEQUENCES;";
+        var sql = $"{ResetSessionSql}{sequences}SELECT pg_catalog.setseed({NewSeed()});{ListPreparedSql}";
+        var result = await ServerQuery.QueryAsync(server, sql);
+        if (!keepSequences)
+            server.SequenceOwnerId = 0;
+        StringBuilder deallocateSql = new();
+        // The earlier function calls return rows with one column.
+        foreach (var row in result.Rows)
+        {
+            if (row is [{ } name, _])
+                deallocateSql.Append("DEALLOCATE ").Append(Quote.Identifier(name)).Append(';');
+        }
+
+        return result.Error is not null || deallocateSql.Length == 0
+            ? result.Error
+            : await ServerQuery.RunAsync(server, deallocateSql.ToString());
+    }
+}

@@ -1,0 +1,130 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Asks a server that counts as clean for its whole session state, once in each server_audit_delay. State that dcp did
+/// not know of is reset and reported, so that a gap in its rules does not stay silent. On the server's reactor.
+/// </summary>
+internal static class SessionAudit
+{
+    /// <summary>
+    /// An audit costs the database as much as 50 small queries, so the pools of a large fleet take turns.
+    /// </summary>
+    private const int MaxAuditsPerDelay = 10;
+
+    /// <param name="poolCount">The number of pools in the process.</param>
+    internal static long GetNextAuditAt(Reactor reactor, PoolerSettings settings, int poolCount = 1) =>
+        settings.ServerAuditDelay > TimeSpan.Zero
+            ? reactor.Clock.GetTimestamp()
+                + reactor.ToTicks(settings.ServerAuditDelay * Math.Max(1.0, (double)poolCount / MaxAuditsPerDelay))
+            : 0;
+
+    /// <summary>The server counts as clean, and no client waits for it, unless all servers are audited.</summary>
+    internal static bool CanRun(ServerConnection server) =>
+        (server.DirtyState & DirtyState.Settings) == 0
+        && !server.Pool.Database.RejectsStateProbes
+        && (server.Pool.NextAuditAt == 0 || !server.Pool.HasWaiters);
+
+    /// <summary>
+    /// Audits a server that is in sync and the caller's. Returns an error if it can no longer be used.
+    /// </summary>
+    internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
+    {
+        var pool = server.Pool;
+        pool.NextAuditAt = GetNextAuditAt(server.Reactor, pool.Settings, pool.Set.Count);
+        var (findings, values) = await FindUntrackedStateAsync(server);
+        var name = $"{pool.Database.Name}/{pool.User.Name}";
+        if (findings.Count > 0 && server.IsUsable)
+        {
+            if (await ServerReset.RunAsync(server, keepSequences: true) is { } error)
+                return error;
+
+            // Defaults of the role and the database are there after a reset too.
+            var (baseline, _) = await FindUntrackedStateAsync(server);
+            pool.SettingsProbeCache.BaselineFindings = [.. baseline.Union(pool.SettingsProbeCache.BaselineFindings)];
+            findings.ExceptWith(baseline);
+
+            // After RESET and SET LOCAL in one transaction, PostgreSQL lists a default as the session's own.
+            var afterReset = await ProbeAsync(server, StateEffects.None, [.. values.Keys]);
+            findings.ExceptWith(
+                from setting in afterReset.Settings
+                where values.GetValueOrDefault(setting.Key) == setting.Value
+                select $"setting {setting.Key}"
+            );
+        }
+
+        if (findings.Count == 0)
+        {
+            pool.Set.Log.Problems.Resolve(ProblemKind.Audit, name);
+        }
+        else
+        {
+            var text =
+                $"{name}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", findings)}. "
+                + "Check harmless_functions and any functions recently changed outside dcp.";
+            pool.Set.Log.Problems.Add(ProblemKind.Audit, name, text);
+            pool.Set.Log.Warn(text);
+        }
+
+        return server.IsUsable ? null : server.ConnectionLostError;
+    }
+
+    private static async Task<StateProbeResult> ProbeAsync(
+        ServerConnection server,
+        StateEffects effects,
+        IReadOnlyList<string> names
+    )
+    {
+        var result = await ServerQuery.QueryAsync(server, StateProbeSql.Build(effects, names, server.Dialect));
+        return new StateProbeResult(result.Error is null ? result.Rows : []);
+    }
+
+    /// <summary>
+    /// The state that dcp's record of the server lacks, in words, and the values of its settings. Empty if the server
+    /// does not report it.
+    /// </summary>
+    private static async Task<(SortedSet<string> Findings, Dictionary<string, string> Values)> FindUntrackedStateAsync(
+        ServerConnection server
+    )
+    {
+        var database = server.Pool.Database;
+        var result = await ProbeAsync(server, StateEffects.AllSessionState, database.Schema.CustomSettings.All);
+        List<string> untracked =
+        [
+            .. result.Settings.Keys.Except(result.PrivilegedAtDefault).Where(name => server.Overrides[name] is null),
+        ];
+        foreach (
+            var name in untracked.Where(name =>
+                SettingNames.IsUnlisted(name) && !server.Defaults.IsDefault(name, result.Settings[name])
+            )
+        )
+            await server.Defaults.LoadAsync(name);
+
+        SortedSet<string> findings =
+        [
+            .. from name in untracked
+            where !SettingNames.IsUnlisted(name) || !server.Defaults.IsDefault(name, result.Settings[name])
+            where !SettingNames.AreEqual(name, database.Config.Identity.Setting ?? "")
+            select $"setting {name}",
+        ];
+        if (result.FoundState != StateEffects.None)
+            findings.Add(StateMessages.Describe(result.FoundState));
+
+        if (result.Prepared.Exists(prepared => server.SqlPrepared[prepared.Key] is null))
+            findings.Add("prepared statement");
+
+        if (
+            !ReferenceEquals(server.Channels, ChannelSet.Unknown)
+            && !result.Channels.TrueForAll(server.Channels.Contains)
+        )
+            findings.Add("listen");
+
+        findings.ExceptWith(server.Pool.SettingsProbeCache.BaselineFindings);
+        return (findings, result.Settings);
+    }
+}

@@ -1,0 +1,284 @@
+using Dcp.Server.Config;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The present <see cref="SchemaEffects"/> of one database. dcp reads its catalog on a server that a client releases:
+/// soon after a client has changed a function or called an unknown one, and every ten seconds for changes outside dcp.
+/// Until then, a change puts only the names in doubt that it touches. Any thread, unless a member says otherwise.
+/// </summary>
+internal sealed class SchemaCache
+{
+    /// <summary>
+    /// Time between two refreshes. With the wait below and the refresh itself, that makes ten seconds.
+    /// </summary>
+    private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(8.5);
+
+    /// <summary>Time for which a refresh is put off while clients wait for a server.</summary>
+    private static readonly TimeSpan s_maxDeferral = TimeSpan.FromSeconds(1);
+
+    /// <summary>The least pause after a refresh, as a multiple of the time that it took.</summary>
+    private const int MinPauseFactor = 100;
+
+    /// <summary>Limit of the names that are remembered as being no functions.</summary>
+    private const int MaxNonFunctions = 10_000;
+
+    private readonly Lock _gate = new();
+    private readonly SchemaLoader _loader = new();
+
+    /// <summary>Changes by clients that the last refresh may not have seen.</summary>
+    private readonly List<SchemaChanges> _pendingChanges = [];
+
+    /// <summary>
+    /// The names that harmless changes have touched. They may use what a later change gives an effect.
+    /// </summary>
+    private readonly HashSet<ulong> _harmlessChanges = [];
+
+    /// <summary>Unknown names that clients have called since the last refresh began.</summary>
+    private HashSet<ulong> _unknownCalls = [];
+    private HashSet<ulong> _nonFunctions = [];
+
+    private volatile SchemaEffects _effects;
+    private volatile bool _isStale = true;
+    private volatile bool _hasFunctionSettings;
+    private long _refreshCount;
+    private long _nextRefreshAt;
+    private long _earliestRefreshAt;
+    private int _isRefreshing;
+
+    internal SchemaCache() => _effects = SchemaEffects.CreateUnknown(CustomSettings);
+
+    internal SchemaEffects Effects => _effects;
+
+    /// <summary>The custom settings that the database's clients and functions have named.</summary>
+    internal CustomSettingNames CustomSettings { get; } = new();
+
+    /// <summary><see cref="CustomSettings"/> has the settings of the functions that existed at some time.</summary>
+    internal bool HasFunctionSettings => _hasFunctionSettings;
+
+    /// <summary>No server has been asked.</summary>
+    internal bool NeedsFirstLoad => Volatile.Read(ref _refreshCount) == 0;
+
+    /// <summary>Records a change that a client is about to make.</summary>
+    /// <param name="changes">The changes of its lease so far; null if there were none.</param>
+    internal SchemaChanges RecordChange(SchemaChanges? changes, SchemaChange change)
+    {
+        lock (_gate)
+        {
+            if (changes is null)
+                _pendingChanges.Add(changes = new SchemaChanges());
+
+            changes.All.Add(change);
+            var before = _effects;
+            _effects = ApplyChange(before, change);
+            changes.NeedsRefresh |= !ReferenceEquals(before, _effects);
+            return changes;
+        }
+    }
+
+    /// <summary>
+    /// Records that these changes are committed or rolled back, so the next refresh sees their result.
+    /// </summary>
+    internal void CompleteChanges(SchemaChanges changes)
+    {
+        lock (_gate)
+            changes.CompletedAtRefresh = _refreshCount;
+
+        if (changes.NeedsRefresh)
+            ScheduleRefresh();
+    }
+
+    /// <summary>Records names that a client has called, and that the last refresh did not have.</summary>
+    /// <returns>True if one of them is new.</returns>
+    internal bool RecordUnknownCalls(ulong[] keys)
+    {
+        bool isNew;
+        lock (_gate)
+        {
+            var before = _unknownCalls.Count;
+            if (before < MaxNonFunctions)
+                _unknownCalls.UnionWith(keys);
+
+            isNew = _unknownCalls.Count > before;
+        }
+
+        ScheduleRefresh();
+        return isNew;
+    }
+
+    /// <summary>
+    /// Looks for custom settings in functions that no refresh has seen. No query lists these settings, so a client
+    /// would lose one whose name is unknown. The server is in sync and the caller's.
+    /// </summary>
+    internal async Task ScanFunctionSettingsAsync(ServerConnection server)
+    {
+        var result = await ServerQuery.QueryAsync(server, CatalogQueries.SelectCustomSettings);
+        foreach (var row in result.Rows)
+        {
+            if (row is [{ } name])
+                CustomSettings.TryAdd(name);
+        }
+
+        _hasFunctionSettings |= server.IsUsable;
+    }
+
+    /// <summary>Makes the next refresh due as soon as the pause after the last one allows.</summary>
+    internal void ScheduleRefresh()
+    {
+        _isStale = true;
+        Volatile.Write(ref _nextRefreshAt, Volatile.Read(ref _earliestRefreshAt));
+    }
+
+    /// <summary>
+    /// A refresh is due, on a server that is about to return to this pool. If clients are waiting for it, only after a
+    /// longer delay.
+    /// </summary>
+    internal bool IsRefreshDue(Pool pool, long now)
+    {
+        var dueAt = Volatile.Read(ref _nextRefreshAt);
+        if (now < dueAt || Volatile.Read(ref _isRefreshing) != 0)
+            return false;
+
+        // A standby may not have a recent change yet.
+        if (_isStale && pool.Database.Parent is not null)
+            return false;
+
+        return _isStale || !pool.HasWaiters || pool.Reactors[0].Elapsed(dueAt, now) > s_maxDeferral;
+    }
+
+    /// <summary>
+    /// Reads the catalog on this server, which is in sync and the caller's. False if the server can no longer be
+    /// used.
+    /// </summary>
+    /// <param name="isClientWaiting">A client waits for the server, so a large catalog is left for later.</param>
+    internal async Task<bool> RefreshAsync(ServerConnection server, bool isClientWaiting = false)
+    {
+        if (Interlocked.Exchange(ref _isRefreshing, 1) != 0)
+            return true;
+
+        var reactor = server.Reactor;
+        var startedAt = reactor.Clock.GetTimestamp();
+        var isDone = false;
+        try
+        {
+            (isDone, var isExternalChange) = await LoadAsync(server, isClientWaiting);
+
+            // In a quiet database the change may be hours old, and the last client may have met it on this server.
+            return server.IsUsable
+                && (!isExternalChange || await ServerReset.RunAsync(server, keepSequences: true) is null);
+        }
+        finally
+        {
+            var now = reactor.Clock.GetTimestamp();
+            var pause = (now - startedAt) * (isDone ? _loader.PauseFactor : 1);
+            var retryAt = now + reactor.ToTicks(_loader.Backoff);
+            var routineAt = Math.Max(Math.Max(startedAt + reactor.ToTicks(s_refreshInterval), now + pause), retryAt);
+
+            // A server that was lost may have taken any time.
+            var earliestAt =
+                !server.IsUsable ? routineAt
+                : isDone ? Math.Max(now + ((now - startedAt) * MinPauseFactor), retryAt)
+                : retryAt;
+            Volatile.Write(ref _earliestRefreshAt, Math.Min(earliestAt, routineAt));
+            _isStale |= !isDone && server.IsUsable;
+            Volatile.Write(ref _nextRefreshAt, _isStale ? _earliestRefreshAt : routineAt);
+            Volatile.Write(ref _isRefreshing, 0);
+        }
+    }
+
+    /// <summary>The operator's statements about the functions of an entry.</summary>
+    internal static FunctionDeclarations GetDeclarations(DatabaseConfig entry) =>
+        new(
+            entry.HarmlessFunctions.Text,
+            entry.Reads.ReadFunctions.Text,
+            entry.Reads.WriteFunctions.Text,
+            entry.Reads.Mode != ReadsMode.Off
+        );
+
+    /// <returns>
+    /// Not done if the refresh was put off, or should be tried again. A surprise is a change that no client has made.
+    /// </returns>
+    private async Task<(bool IsDone, bool IsExternalChange)> LoadAsync(ServerConnection server, bool isClientWaiting)
+    {
+        var database = server.Pool.Database.Parent ?? server.Pool.Database;
+        var declarations = GetDeclarations(database.Config);
+        var isOnPrimary = server.Pool.Database.Parent is null;
+        long refreshNumber;
+        HashSet<ulong> unknownCalls;
+        bool isRoutine;
+        lock (_gate)
+        {
+            (refreshNumber, unknownCalls, _unknownCalls) = (++_refreshCount, _unknownCalls, []);
+            (isRoutine, _isStale) = (!_isStale, false);
+        }
+
+        var standbys = declarations.RoutesReads ? ReadStandbys.GetOrCreate(database, server.Pool.Set) : null;
+        if (standbys is not null && server.Dialect.HasFollowerReads)
+            await standbys.RefreshFollowerAgeAsync(server);
+
+        var snapshot = isRoutine ? await _loader.TryRevalidateAsync(server, declarations) : null;
+        snapshot ??= await _loader.LoadAsync(server, declarations, isClientWaiting);
+        if (snapshot is null)
+            return (false, false);
+
+        if (snapshot.HasChanged)
+            standbys?.RejectedReads.Clear();
+
+        Apply(snapshot, refreshNumber, unknownCalls, isOnPrimary);
+        return (true, isRoutine && snapshot.HasChanged);
+    }
+
+    /// <param name="refreshNumber">The number of the refresh.</param>
+    /// <param name="unknownCalls">The unknown names that clients had called before it.</param>
+    private void Apply(SchemaSnapshot snapshot, long refreshNumber, HashSet<ulong> unknownCalls, bool isOnPrimary)
+    {
+        lock (_gate)
+        {
+            var completedCount = isOnPrimary
+                ? _pendingChanges.RemoveAll(changes => changes.CompletedAtRefresh < refreshNumber)
+                : 0;
+            if (!snapshot.HasChanged && completedCount == 0 && unknownCalls.Count == 0)
+                return;
+
+            _nonFunctions =
+            [
+                .. _nonFunctions.Count < MaxNonFunctions ? _nonFunctions : [],
+                .. isOnPrimary ? unknownCalls : [],
+            ];
+            _harmlessChanges.Clear();
+            var effects = snapshot.CreateEffects(_nonFunctions, CustomSettings);
+            foreach (var change in _pendingChanges.SelectMany(changes => changes.All))
+                effects = ApplyChange(effects, change);
+
+            _effects = effects;
+            _hasFunctionSettings = true;
+        }
+    }
+
+    private SchemaEffects ApplyChange(SchemaEffects effects, SchemaChange change)
+    {
+        var inherited = change.Effects & (StateEffects.Unknown | StateEffects.ChangesScope);
+        if (inherited != StateEffects.None && _harmlessChanges.Count > 0)
+            effects = effects.With(new SchemaChange([.. _harmlessChanges], inherited, IsFunction: false));
+
+        if ((inherited & StateEffects.Unknown) != 0)
+            _harmlessChanges.Clear();
+        else
+            _harmlessChanges.UnionWith(change.Targets);
+
+        return effects.With(change);
+    }
+}
+
+/// <summary>The changes of the schema in one lease. Under the lock of <see cref="SchemaCache"/>.</summary>
+internal sealed class SchemaChanges
+{
+    internal List<SchemaChange> All { get; } = [];
+
+    /// <summary>One of them has put a name in doubt, or defined a function.</summary>
+    internal bool NeedsRefresh { get; set; }
+
+    /// <summary>The number of refreshes that had begun when the lease ended.</summary>
+    internal long CompletedAtRefresh { get; set; } = long.MaxValue;
+}

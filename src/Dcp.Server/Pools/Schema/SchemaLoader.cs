@@ -1,0 +1,340 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Dcp.Server.Sql;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Keeps a copy of a database's catalog up to date: asks what is new, fetches those rows, and connects them. One
+/// refresh at a time, on the reactor of its server. Large catalogs are connected on another thread. A database that
+/// cannot tell what is new, such as CockroachDB or YugabyteDB, is asked for all rows each time.
+/// </summary>
+internal sealed class SchemaLoader
+{
+    /// <summary>
+    /// Maximum number of rows that are read while a client waits for the first server, or on an event loop.
+    /// </summary>
+    private const int MaxInlineRows = 3000;
+
+    /// <summary>Transactions can only be compared if fewer than half of all numbers lie between them.</summary>
+    private const long MaxXidDistance = 1_000_000_000;
+
+    /// <summary>With these settings, CockroachDB shows the catalog of another database or of the past.</summary>
+    private static readonly string[] s_redirectingSettings = ["database", FollowerReads.Setting];
+
+    private SchemaRows _rows = new();
+
+    /// <summary>The oldest transaction whose changes the rows may lack; null before the first refresh.</summary>
+    private long? _sinceXid;
+
+    /// <summary>The primary that the rows are from. Another one may count its transactions differently.</summary>
+    private string? _primaryId;
+    private SchemaSnapshot? _last;
+
+    /// <summary>Null unless the rows are known to be those of one state of the catalog.</summary>
+    private SchemaVersion? _version;
+
+    /// <summary>The number of refreshes in a row that have failed.</summary>
+    private int _failures;
+
+    /// <summary>The hash of the last response with all rows; null while only changes are read.</summary>
+    private UInt128? _fullLoadHash;
+
+    /// <summary>The least pause between two routine refreshes, as a multiple of the time that one takes.</summary>
+    internal int PauseFactor => _fullLoadHash is null ? 1 : 20;
+
+    /// <summary>The least pause after failed refreshes: none after the first, then 1 s, doubling up to 64 s.</summary>
+    internal TimeSpan Backoff => _failures < 2 ? TimeSpan.Zero : TimeSpan.FromSeconds(1 << Math.Min(_failures - 2, 6));
+
+    /// <summary>The last result, if the database confirms it. That is much cheaper than a refresh.</summary>
+    internal async Task<SchemaSnapshot?> TryRevalidateAsync(
+        ServerConnection server,
+        FunctionDeclarations declarations
+    ) =>
+        _version is not null && _last?.Declarations == declarations && await _version.IsCurrentAsync(server)
+            ? Store(_last)
+            : null;
+
+    /// <summary>Reads what has changed. Null after a failure that is retried, or if the refresh is put off.</summary>
+    /// <param name="isClientWaiting">A client waits for the server.</param>
+    internal async Task<SchemaSnapshot?> LoadAsync(
+        ServerConnection server,
+        FunctionDeclarations declarations,
+        bool isClientWaiting
+    )
+    {
+        _version = null;
+        if (!server.IsUsable)
+            return HandleFailure(server, server.ConnectionLostError, declarations);
+
+        if (!server.Dialect.HasNativeCatalog || _fullLoadHash is not null)
+            return await LoadAllAsync(server, declarations, isClientWaiting);
+
+        // These classes of errors say that the query is not supported or not allowed, so they will come again.
+        var summary = await QueryAsync(server, CatalogQueries.SelectChangeSummary(_sinceXid));
+        if (summary.Error?.SqlState is ['4', '2', ..] or ['0', 'A', ..] && server.IsUsable)
+            return await LoadAllAsync(server, declarations, isClientWaiting);
+
+        if (
+            summary
+            is not { Error: null, Rows: [[_, { } oldestXid, var primaryId, var version, var snapshot], .. var counts] }
+        )
+            return HandleFailure(server, summary.Error, declarations);
+
+        var xmin = CatalogQueries.ParseNumber(oldestXid);
+        if (xmin < _sinceXid && server.Pool.Database.Parent is not null)
+            return _last is null ? null : Store(_last);
+
+        var needsFullReload =
+            xmin < _sinceXid
+            || xmin - _sinceXid > MaxXidDistance
+            || (primaryId is not null && _primaryId is not null && primaryId != _primaryId);
+        var parts = CatalogQueries.Parts.Select(part => GetRowCounts(part, counts)).ToArray();
+        if (isClientWaiting && parts.Sum(part => part.All) > MaxInlineRows)
+            return null;
+
+        if (needsFullReload)
+            (_rows, _sinceXid) = (new SchemaRows(), null);
+
+        var (builtIns, builtInsError) = await LoadBuiltInsAsync(server, version);
+        if (builtIns is null)
+            return HandleFailure(server, builtInsError, declarations);
+
+        var (hasChanged, error) = await UpdateAsync(server, parts);
+        if (error is not null)
+            return HandleFailure(server, error, declarations);
+
+        (_sinceXid, _primaryId) = (xmin, primaryId ?? _primaryId);
+        if (Array.TrueForAll(parts, entry => _rows.CountRows(entry.Part.Kind) <= entry.All))
+        {
+            var checksum = counts.Sum(row => CatalogQueries.ParseNumber(row[^1]));
+            _version = new SchemaVersion(server, snapshot, checksum);
+        }
+
+        if (!hasChanged && !needsFullReload && _last is { Graph: not null } && _last.Declarations == declarations)
+            return Store(_last);
+
+        var graph = await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns, declarations));
+        return Store(new SchemaSnapshot(graph, builtIns, declarations));
+    }
+
+    /// <summary>
+    /// The major version in server_version: <c>14.23 (Debian ...)</c>, <c>19beta2</c>, <c>20devel</c>.
+    /// </summary>
+    internal static int ParseMajorVersion(string text)
+    {
+        var end = text.AsSpan().IndexOfAnyExceptInRange('0', '9');
+        return int.TryParse(end < 0 ? text : text.AsSpan(0, end), out var version) ? version : 0;
+    }
+
+    /// <summary>Runs a query about the catalog, and leaves no transaction open.</summary>
+    internal static async Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql)
+    {
+        // A database in SQL_ASCII refuses to send a text that is not valid in the client's encoding.
+        var encoding = server.GetLoginParameter("server_encoding") == "SQL_ASCII" ? "SQL_ASCII" : "UTF8";
+        sql = server.Dialect.HasNativeCatalog ? $"SET LOCAL client_encoding='{encoding}';{sql}" : sql;
+        var result = await ServerQuery.QueryAsync(
+            server,
+            server.InRecovery == true ? TargetRole.WrapForStandby(sql) : sql,
+            timeout: server.HasServed ? TimeSpan.Zero : null
+        );
+        if (server is { CanRunQuery: true, Replies.Status: not TransactionStatus.Idle })
+            await ServerQuery.RunAsync(server, result.Error is null ? "COMMIT" : "ROLLBACK");
+
+        return result;
+    }
+
+    private static bool HasSqlBodies(ServerConnection server) =>
+        ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= 14;
+
+    /// <param name="variant">Tells databases apart that report the same version.</param>
+    private static async Task<(BuiltIns? BuiltIns, ErrorFields? Error)> LoadBuiltInsAsync(
+        ServerConnection server,
+        string? variant
+    )
+    {
+        var version = $"{server.GetLoginParameter("server_version")} {variant}";
+        var versions = server.Pool.Set.BuiltInsByVersion;
+        if (versions.TryGetValue(version, out var cached))
+            return (cached, null);
+
+        var result = await QueryAsync(
+            server,
+            server.Dialect.HasNativeCatalog ? CatalogQueries.SelectBuiltIns : CockroachCatalogQueries.SelectBuiltIns
+        );
+        return (result.Error is null ? versions[version] = new BuiltIns(result.Rows) : null, result.Error);
+    }
+
+    /// <summary>A hash of these rows in any order.</summary>
+    private static UInt128 HashRows(List<string?[]> rows) =>
+        rows.Aggregate(UInt128.Zero, (sum, row) =>
+            unchecked(
+                sum
+                + BinaryPrimitives.ReadUInt128LittleEndian(
+                    SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', row)))
+                )
+            )
+        );
+
+    private static Task<T> ComputeAsync<T>(int rows, Func<T> work) =>
+        rows <= MaxInlineRows ? Task.FromResult(work()) : Task.Run(work);
+
+    private static Task<bool> ComputeAsync(int rows, Action work) => ComputeAsync(rows, () =>
+        {
+            work();
+            return true;
+        });
+
+    private static (CatalogQueries.Part Part, int All, int Changed) GetRowCounts(
+        CatalogQueries.Part part,
+        List<string?[]> counts
+    ) =>
+        counts.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, var all, var changed, _]
+            ? (part, (int)CatalogQueries.ParseNumber(all), (int)CatalogQueries.ParseNumber(changed))
+            : (part, 0, 0);
+
+    /// <summary>Fetches all rows, and connects them if they differ from the last ones.</summary>
+    private async Task<SchemaSnapshot?> LoadAllAsync(
+        ServerConnection server,
+        FunctionDeclarations declarations,
+        bool isClientWaiting
+    )
+    {
+        var isEmulated = !server.Dialect.HasNativeCatalog;
+        if (isEmulated && await ServerReset.ResetSettingsAsync(server, s_redirectingSettings) is { } error)
+            return HandleFailure(server, error, declarations);
+
+        var size = isClientWaiting
+            ? await QueryAsync(server, CockroachCatalogQueries.CountRelations)
+            : new ServerQueryResult();
+        if (size.Error is not null)
+            return HandleFailure(server, size.Error, declarations);
+
+        if (int.TryParse(size.FirstValue, out var relations) && relations > MaxInlineRows)
+            return null;
+
+        var variant = isEmulated ? $"CockroachDB {server.GetLoginParameter("crdb_version")}" : null;
+        var (builtIns, builtInsError) = await LoadBuiltInsAsync(server, variant);
+        if (builtIns is null)
+            return HandleFailure(server, builtInsError, declarations);
+
+        var result = await QueryAsync(
+            server,
+            isEmulated
+                ? CockroachCatalogQueries.SelectAll
+                : CatalogQueries.SelectRows(CatalogQueries.Parts, null, HasSqlBodies(server))
+        );
+        if (result.Error is not null)
+            return HandleFailure(server, result.Error, declarations);
+
+        var weight = result.Rows.Count + (result.ByteCount >> 8);
+        var before = _fullLoadHash;
+        (_fullLoadHash, _rows) = (await ComputeAsync(weight, () => HashRows(result.Rows)), new SchemaRows());
+        if (_fullLoadHash == before && _last is { Graph: not null } && _last.Declarations == declarations)
+            return Store(_last with { BuiltIns = builtIns });
+
+        var graph = await ComputeAsync(weight, () =>
+        {
+            SchemaRows rows = new();
+            rows.Add(isEmulated ? CockroachCatalogQueries.Translate(result.Rows) : result.Rows);
+            return new SchemaGraph(rows, builtIns, declarations);
+        });
+        return Store(new SchemaSnapshot(graph, builtIns, declarations));
+    }
+
+    /// <summary>Fetches the changed rows, and drops those that are gone.</summary>
+    private async Task<(bool HasChanged, ErrorFields? Error)> UpdateAsync(
+        ServerConnection server,
+        (CatalogQueries.Part Part, int All, int Changed)[] parts
+    )
+    {
+        CatalogQueries.Part[] changed =
+        [
+            .. from entry in parts where (_sinceXid is null ? entry.All : entry.Changed) > 0 select entry.Part,
+        ];
+        if (changed.Length > 0)
+        {
+            var result = await QueryAsync(server, CatalogQueries.SelectRows(changed, _sinceXid, HasSqlBodies(server)));
+            if (result.Error is not null)
+                return (false, result.Error);
+
+            await ComputeAsync(result.Rows.Count + (result.ByteCount >> 8), () => _rows.Add(result.Rows));
+        }
+
+        CatalogQueries.Part[] shrunk =
+        [
+            .. from entry in parts where HasShrunk(entry.Part, entry.All, entry.Changed) select entry.Part,
+        ];
+        if (shrunk.Length == 0)
+            return (changed.Length > 0, null);
+
+        var ids = await QueryAsync(server, CatalogQueries.SelectIds(shrunk));
+        if (ids.Error is null)
+            await ComputeAsync(_rows.Count, () => _rows.Retain(shrunk, ids.Rows));
+
+        return (true, ids.Error);
+    }
+
+    /// <summary>
+    /// Rows of this part are gone. While a large part changes, that is put off: its new rows were counted before they
+    /// were fetched, and a row too many only adds doubt.
+    /// </summary>
+    private bool HasShrunk(CatalogQueries.Part part, int all, int changed) =>
+        _rows.CountRows(part.Kind) - all > (changed > 0 && all > MaxInlineRows ? MaxInlineRows : 0);
+
+    /// <summary>
+    /// If the catalog cannot be read, any name may have any effect. A lost server, a timeout or a conflict may be
+    /// chance, and is retried once. A lock is retried for seven seconds.
+    /// </summary>
+    private SchemaSnapshot? HandleFailure(
+        ServerConnection server,
+        ErrorFields? error,
+        FunctionDeclarations declarations
+    )
+    {
+        var retries = error?.SqlState switch
+        {
+            SqlState.LockNotAvailable => 4,
+            SqlState.QueryCanceled or SqlState.SerializationFailure => 1,
+            _ => server.IsUsable ? 0 : 1,
+        };
+        if (++_failures <= retries)
+            return null;
+
+        if (_last is null or { Graph: not null })
+            server.Pool.Set.Log.SchemaLoadFailed(server.LogName, error?.Message ?? "unexpected response");
+
+        return Store(new SchemaSnapshot(null, null, declarations));
+    }
+
+    private SchemaSnapshot Store(SchemaSnapshot snapshot)
+    {
+        var hasChanged = snapshot != _last;
+        _last = snapshot;
+        if (snapshot.Graph is not null)
+            _failures = 0;
+
+        return snapshot with
+        {
+            HasChanged = hasChanged,
+        };
+    }
+}
+
+/// <summary>The result of a refresh.</summary>
+/// <param name="Graph">Null if there is no catalog to go by. Then every statement is in doubt.</param>
+internal sealed record SchemaSnapshot(SchemaGraph? Graph, BuiltIns? BuiltIns, FunctionDeclarations Declarations)
+{
+    /// <summary>The result differs from the one before.</summary>
+    internal bool HasChanged { get; init; }
+
+    /// <param name="nonFunctions">Names that clients have called before this refresh, and that may be no
+    /// functions.</param>
+    internal SchemaEffects CreateEffects(IReadOnlySet<ulong> nonFunctions, CustomSettingNames customSettings) =>
+        Graph is not null
+            ? new SchemaEffects(Graph, BuiltIns!, nonFunctions, Declarations.RoutesReads, customSettings)
+            : SchemaEffects.CreateUnknown(customSettings);
+}

@@ -1,0 +1,76 @@
+using System.Text;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The state of the catalog that a copy was made from. It lets the database confirm the copy for a thirtieth of the
+/// cost of asking what is new if nothing was written on its host, and otherwise for a fifth. On the server's reactor.
+/// </summary>
+/// <param name="source">The server that the copy was read on.</param>
+/// <param name="snapshot">The response to <see cref="CatalogQueries.SelectSnapshot"/>.</param>
+/// <param name="checksum">The checksum in the response to <see cref="CatalogQueries.SelectChecksum"/>.</param>
+internal sealed class SchemaVersion(ServerConnection source, string? snapshot, long checksum)
+{
+    /// <summary>Planning the query takes twice as long as running it, so servers keep it prepared.</summary>
+    private static readonly Statement s_checksumStatement = new(
+        "catalog",
+        null,
+        0,
+        [.. Encoding.UTF8.GetBytes(CatalogQueries.SelectChecksum), 0, 0, 0]
+    );
+
+    private static readonly string s_executeSql =
+        $"EXECUTE {Quote.Identifier(Encoding.ASCII.GetString(s_checksumStatement.ServerName))}";
+
+    /// <summary>The copy includes the built-in functions of this version.</summary>
+    private readonly string? _serverVersion = source.GetLoginParameter("server_version");
+
+    /// <summary>A snapshot is only compared on its own server. The host of another may have restarted.</summary>
+    private long _serverId = source.Id;
+    private string? _snapshot = snapshot;
+
+    /// <summary>The snapshot had changed the last time, so it is not worth a query of its own.</summary>
+    private bool _isHostBusy;
+
+    /// <summary>False if the catalog has changed, or if the server does not report it.</summary>
+    internal async Task<bool> IsCurrentAsync(ServerConnection server)
+    {
+        if (server.GetLoginParameter("server_version") != _serverVersion)
+            return false;
+
+        var mayBeUnchanged = _snapshot is not null && !_isHostBusy && server.Id == _serverId;
+        if (
+            mayBeUnchanged
+            && (await ServerQuery.QueryAsync(server, CatalogQueries.SelectSnapshot)).FirstValue == _snapshot
+        )
+            return true;
+
+        if (!server.IsUsable)
+            return false;
+
+        var isPrepared = server.Statements.TryTouch(s_checksumStatement);
+        var sql = CatalogQueries.Begin + (isPrepared ? s_executeSql : CatalogQueries.SelectChecksum);
+        var result = await SchemaLoader.QueryAsync(server, sql);
+
+        // A function may have deallocated it.
+        if (result.Error?.SqlState == SqlState.InvalidStatementName)
+            server.Statements.Remove(s_checksumStatement);
+
+        if (
+            result is not { Error: null, Rows: [[var currentSnapshot, var sum]] }
+            || CatalogQueries.ParseNumber(sum) != checksum
+        )
+            return false;
+
+        (_isHostBusy, _snapshot, _serverId) = (currentSnapshot != _snapshot, currentSnapshot, server.Id);
+
+        // Parse has no lock_timeout, so it follows a successful query. It does not displace a client's statement.
+        if (!isPrepared && server.IsUsable && server.Statements.Count < server.Pool.Settings.MaxPreparedStatements)
+            await ServerQuery.PrepareAsync(server, s_checksumStatement);
+
+        return true;
+    }
+}

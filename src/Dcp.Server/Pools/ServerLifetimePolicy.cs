@@ -1,0 +1,29 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>Decides which servers of a pool are too old (server_lifetime). Under the pool's lock.</summary>
+internal struct ServerLifetimePolicy
+{
+    private long _lifetime;
+    private int _jitter;
+    private long? _lastRetiredAt;
+
+    internal void Configure(PoolerSettings settings, PoolTime time) =>
+        (_lifetime, _jitter) = (time.ToTicks(settings.ServerLifetime), settings.ServerLifetimeJitter);
+
+    /// <summary>True if the server has to be closed now. The caller closes it.</summary>
+    /// <param name="size">Limit of the pool's open servers; 0 for none.</param>
+    internal bool TryRetire(PooledServer server, int size, long now)
+    {
+        if (_lifetime == 0)
+            return server.HasServed;
+        if (now - server.ConnectedAt < server.GetJitteredLifetime(_lifetime, _jitter))
+            return false;
+        // Servers are closed one by one over the lifetime, so that a pool is never emptied at once.
+        if (size > 0 && now - _lastRetiredAt < _lifetime / size)
+            return false;
+        _lastRetiredAt = now;
+        return true;
+    }
+}

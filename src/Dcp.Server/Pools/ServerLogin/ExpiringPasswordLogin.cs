@@ -1,0 +1,97 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Secrets;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The login of a server whose password expires: password_command or password_file of its entry gives it. On the
+/// server's reactor.
+/// </summary>
+internal static class ExpiringPasswordLogin
+{
+    private static readonly BlockingCallRunner s_fileThreads = new("dcp-passwords", 4);
+
+    /// <summary>Null: the server can be used.</summary>
+    /// <param name="logIn">Connects and logs in with these credentials.</param>
+    internal static async Task<ServerLoginFailure?> RunAsync(
+        ServerConnection server,
+        Target target,
+        Func<ServerCredentials, Task<ServerLoginFailure?>> logIn
+    )
+    {
+        var user = server.Pool.User.Name;
+        var fetch = GetPasswordAsync(server.Pool.Set, server.Pool.Database, user, target);
+        var mayBeStale = fetch.IsCompleted || server.Pool.Database.Config.PasswordSource.File is not null;
+        var result = await fetch;
+        if (result.Password is not { } password)
+        {
+            var reason = $"no password for user \"{user}\": {result.Problem}";
+            return ServerLogin.Rejected(
+                server,
+                new PoolError(SqlState.ProtocolViolation, $"server login failed: {reason}"),
+                $"no password: {result.Detail}"
+            );
+        }
+
+        var failure = await logIn(ServerCredentials.FromPassword(user, password));
+        if (!mayBeStale || !IsPasswordRejection(failure))
+            return failure;
+        // It was changed before its time: there may be a new one already.
+        var next = await GetPasswordAsync(server.Pool.Set, server.Pool.Database, user, target, rejected: password);
+        return next.Password is { } newPassword && newPassword != password
+            ? await logIn(ServerCredentials.FromPassword(user, newPassword))
+            : failure;
+    }
+
+    /// <summary>Services that check a password elsewhere (by PAM) reject it with the second of the two.</summary>
+    private static bool IsPasswordRejection(ServerLoginFailure? failure) =>
+        failure is { IsRejected: true, Error.SqlState: SqlState.InvalidPassword or SqlState.InvalidAuthorization };
+
+    /// <summary>Fetches a user's password from the entry's source.</summary>
+    /// <param name="rejected">A password that the database has rejected; null if any will do.</param>
+    internal static Task<PasswordResult> GetPasswordAsync(
+        PoolSet pools,
+        Database database,
+        string user,
+        Target target,
+        string? rejected = null
+    )
+    {
+        var entry = database.Config;
+        var source = entry.PasswordSource;
+        if (source.File is { } file)
+            return UserFile.Resolve(file, user) is { } userFile
+                ? s_fileThreads.RunAsync(() => ReadPasswordFile(userFile))
+                : Task.FromResult(PasswordResult.Failed("the user name is not valid in a file name"));
+        return CommandTemplate.Expand(source.Command!, target, entry.DbName, user) is { } arguments
+            ? pools.Passwords.GetAsync(source, arguments, $"{database.Name}/{user}", rejected)
+            : Task.FromResult(
+                PasswordResult.Failed(
+                    "the user name is not valid in password_command",
+                    $"allowed characters are {CommandTemplate.AllowedInUser}"
+                )
+            );
+    }
+
+    /// <summary>Reads a password_file. Blocks, so not on a reactor.</summary>
+    internal static PasswordResult ReadPasswordFile(string file)
+    {
+        try
+        {
+            // What is longer than any password is not read to its end.
+            using StreamReader reader = new(file);
+            var text = new char[UserList.MaxSecretLength + 2];
+            var password = new string(text, 0, reader.ReadBlock(text)).TrimEnd('\n', '\r');
+            return password.Length is 0 or > UserList.MaxSecretLength || password.AsSpan().ContainsAny('\n', '\r', '\0')
+                ? PasswordResult.Failed("password_file must contain one line with a password", file)
+                : new PasswordResult(password);
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return PasswordResult.Failed("password_file cannot be read", exception.Message);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The hosts to which one login could not connect. If these are all hosts of the database, there is an outage.
+/// </summary>
+internal sealed class HostFailures(TargetSet targets)
+{
+    private const int MaxListedHosts = 3;
+
+    private readonly Dictionary<TargetState, string> _reasons = [];
+    private bool _anyHostReached;
+
+    /// <summary>The response of a host that accepts no further connections.</summary>
+    private ServerLoginFailure? _tooManyConnections;
+
+    /// <summary>Records a failed login, and releases the host's connection.</summary>
+    internal void RecordFailure(TargetState target, ServerLoginFailure failure)
+    {
+        TargetSet.Release(target);
+        if (failure.Error.SqlState == SqlState.TooManyConnections)
+            _tooManyConnections = failure;
+        if (failure.ConnectError is { } reason)
+            _reasons[target] = reason;
+        else
+            _anyHostReached = true;
+    }
+
+    /// <summary>
+    /// Adds the result for all hosts to the failure of the last one. That all others have the wrong role is no news if
+    /// the right one is full.
+    /// </summary>
+    internal ServerLoginFailure Summarize(ServerLoginFailure last) =>
+        (last.IsWrongRole ? _tooManyConnections ?? last : last) with
+        {
+            AnyHostReached = _anyHostReached,
+            HostErrors = _anyHostReached ? null : Describe(targets, target => _reasons.GetValueOrDefault(target)),
+        };
+
+    /// <summary>
+    /// Each host with the reason why its checks find it down; null if one is up, or if an operator has taken it out.
+    /// </summary>
+    internal static string? Describe(TargetSet targets) => Describe(targets, _ => null);
+
+    private static string? Describe(TargetSet targets, Func<TargetState, string?> getReason)
+    {
+        List<string> hosts = [];
+        foreach (var target in targets.Members)
+        {
+            if ((getReason(target) ?? GetCheckError(target)) is not { } reason)
+                return null;
+            var host = $"{target.Entry.Target}: {reason}";
+            if (!hosts.Contains(host))
+                hosts.Add(host);
+        }
+
+        var more = hosts.Count - MaxListedHosts;
+        return more > 0
+            ? $"{string.Join(", ", hosts.Take(MaxListedHosts))}, and {more} more hosts"
+            : string.Join(", ", hosts);
+    }
+
+    private static string? GetCheckError(TargetState target) =>
+        target.Health?.Report is { IsUp: false, Last: { Passed: false } last }
+            ? last.Info.Length > 0
+                ? last.Info
+                : last.Code
+            : null;
+}

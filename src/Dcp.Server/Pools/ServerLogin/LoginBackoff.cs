@@ -1,0 +1,96 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Limits logins according to earlier results. Until one has succeeded, only one at a time is tried, to find out
+/// whether the database can be reached. After a failure there is a pause, which doubles each time. Times are timestamps
+/// of the clock. Under the pool's lock.
+/// </summary>
+internal sealed class LoginBackoff(PoolTime time)
+{
+    /// <summary>
+    /// Maximum number of simultaneous logins: enough to fill a pool quickly, without overloading the database.
+    /// </summary>
+    internal const int MaxConcurrentLogins = 4;
+
+    internal static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(200);
+
+    private TimeSpan _delay;
+    private long _retryAt;
+    private long? _failingSince;
+    private long? _reportedAt;
+    private bool _hasSucceeded;
+
+    /// <summary>The error of the last login; null if it succeeded, or if it says nothing about the next one.</summary>
+    internal PoolError? Failure { get; private set; }
+
+    /// <summary>
+    /// The database was unreachable, starting or full. That may have changed, so the next client does not get this
+    /// error without a new attempt.
+    /// </summary>
+    internal bool IsUnavailable { get; private set; }
+
+    internal bool IsBackingOff(long now) => Failure is not null && now < _retryAt;
+
+    internal bool CanStartLogin(int pendingLogins, long now) =>
+        pendingLogins < (_hasSucceeded ? MaxConcurrentLogins : 1)
+        && (Failure is null || (pendingLogins == 0 && now >= _retryAt));
+
+    internal void OnSuccess()
+    {
+        Reset();
+        _hasSucceeded = true;
+    }
+
+    /// <summary>
+    /// Records a failed login, and returns the time until the next attempt. Simultaneous failures count as one.
+    /// </summary>
+    internal TimeSpan OnFailure(ServerLoginFailure failure, TimeSpan maxDelay, long now)
+    {
+        if (!IsBackingOff(now))
+        {
+            _delay = _delay == TimeSpan.Zero ? InitialDelay : _delay * 2;
+            if (_delay > maxDelay)
+                _delay = maxDelay;
+            _retryAt = now + time.ToTicks(_delay);
+            if (!failure.IsUnreachable)
+                _retryAt = Math.Min(_retryAt, now + TimeUntilRegularAttempt(time.ToTicks(maxDelay), now));
+        }
+
+        Failure = failure.ClientError;
+        IsUnavailable = failure.IsUnreachable || failure.Error.IsTransient || failure.HostErrors is not null;
+        _hasSucceeded = false;
+        return time.ToTimeSpan(_retryAt - now);
+    }
+
+    /// <summary>
+    /// Decides whether waiting clients get this error. They get a transient one only after each full interval, so that
+    /// they can outwait it however many attempts dcp makes meanwhile.
+    /// </summary>
+    internal bool TryReport(ServerLoginFailure failure, TimeSpan interval, long now)
+    {
+        if (failure.Error.IsTransient && now - (_reportedAt ??= now) < time.ToTicks(interval))
+            return false;
+        _reportedAt = now;
+        return true;
+    }
+
+    /// <summary>Forgets failures, because the host or login has changed.</summary>
+    internal void Reset()
+    {
+        (Failure, _failingSince, _reportedAt) = (null, null, null);
+        _delay = TimeSpan.Zero;
+    }
+
+    /// <summary>Growing pauses must not skip the attempts that a fixed interval would have made.</summary>
+    private long TimeUntilRegularAttempt(long interval, long now) =>
+        interval > 0 ? interval - ((now - (_failingSince ??= now)) % interval) : 0;
+}
+
+/// <summary>Calculates with times as differences of a clock's timestamps.</summary>
+/// <param name="Frequency">Ticks of the clock per second.</param>
+internal readonly record struct PoolTime(long Frequency)
+{
+    internal long ToTicks(TimeSpan span) => (long)((Int128)span.Ticks * Frequency / TimeSpan.TicksPerSecond);
+
+    internal TimeSpan ToTimeSpan(long ticks) => new((long)((Int128)ticks * TimeSpan.TicksPerSecond / Frequency));
+}

@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Reports failing logins as problems. One ends with a success, or a minute after the last failure, because the pool
+/// of a failed login may be gone at once. The log already has a line for each failure. Any thread.
+/// </summary>
+internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock)
+{
+    /// <summary>Maximum number of problems. Clients that have not logged in choose the names of databases.</summary>
+    private const int MaxProblems = 20;
+
+    /// <summary>Number of rejected clients within a minute that is more than a mistyped password.</summary>
+    private const int MinRejectedClients = 5;
+
+    private const string ClientsSubject = "clients";
+
+    private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<string, long> _lastFailures = new();
+    private readonly Lock _gate = new();
+    private (long Since, int Count) _rejected;
+
+    /// <summary>Records the result of a server's login; <paramref name="failure"/> is null for a success.</summary>
+    internal void RecordServerLogin(Pool pool, ServerLoginFailure? failure)
+    {
+        if (failure is null)
+        {
+            if (!_lastFailures.IsEmpty)
+                EndProblem(pool.Name());
+            return;
+        }
+
+        // An outage and a failing password_command are problems of their own. A wrong name is the client's mistake.
+        var (error, name) = (failure.Error, pool.Name());
+        if (
+            (!failure.IsRejected && error.SqlState != SqlState.TooManyConnections)
+            || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAuto)
+            || problems.IsActive(ProblemKind.Password, name)
+        )
+            return;
+        var advice = error.SqlState switch
+        {
+            SqlState.TooManyConnections =>
+                "Raise the database's limit, or keep dcp below it with max_host_connections.",
+            SqlState.InvalidCatalogName => "Correct dbname in the entry, or create the database.",
+            SqlState.InvalidPassword => "Check the user's password in auth_file or in the entry.",
+            _ => error.Detail ?? "Check the user's password or certificate, and the database's pg_hba.conf.",
+        };
+        AddProblem(name, $"{name}: dcp cannot log in to the database: {error.Message}.", advice);
+    }
+
+    /// <summary>Records the result of auth_query; <paramref name="problem"/> is null for a success.</summary>
+    internal void RecordAuthQuery(Pool pool, string? problem)
+    {
+        if (problem is null && _lastFailures.IsEmpty)
+            return;
+        var subject = $"auth_query of {pool.Name()}";
+        if (problem is null)
+            EndProblem(subject);
+        else
+            AddProblem(
+                subject,
+                $"{subject} fails, so clients cannot log in: {problem}.",
+                "Correct auth_query or the privileges of auth_user. Test it with 'dcp check --ask'."
+            );
+    }
+
+    /// <summary>Records a client that dcp itself has rejected.</summary>
+    /// <param name="client">The client's database, user and address.</param>
+    internal void RecordClientRejection(string client, ErrorFields error)
+    {
+        // These have a problem of their own, or come from a shutdown.
+        if (error.SqlState is SqlState.ConfigurationFileError or ['5', '7', ..])
+            return;
+        lock (_gate)
+        {
+            if (_rejected.Count == 0 || clock.GetElapsedTime(_rejected.Since) >= s_window)
+                _rejected = (clock.GetTimestamp(), 0);
+            if (++_rejected.Count < MinRejectedClients)
+                return;
+        }
+
+        AddProblem(
+            ClientsSubject,
+            $"clients cannot log in: {error.Message}. The most recent was {client}.",
+            error.SqlState is ['2', '8', ..] ? "Check the client's user name and password." : "See 'dcp help messages'."
+        );
+    }
+
+    /// <summary>Ends the problems without a recent failure. Called regularly.</summary>
+    internal void OnHeartbeat()
+    {
+        if (_lastFailures.IsEmpty)
+            return;
+        foreach (var (subject, failedAt) in _lastFailures)
+        {
+            if (clock.GetElapsedTime(failedAt) >= s_window)
+                EndProblem(subject);
+        }
+    }
+
+    private void AddProblem(string subject, string text, string advice)
+    {
+        lock (_gate)
+        {
+            if (_lastFailures.Count >= MaxProblems && !_lastFailures.ContainsKey(subject))
+                return;
+            _lastFailures[subject] = clock.GetTimestamp();
+            problems.Add(ProblemKind.Login, subject, Printable.Sanitize(text), advice: Printable.Sanitize(advice));
+        }
+    }
+
+    private void EndProblem(string subject)
+    {
+        lock (_gate)
+        {
+            if (_lastFailures.TryRemove(subject, out _))
+                problems.Resolve(ProblemKind.Login, subject);
+        }
+    }
+}

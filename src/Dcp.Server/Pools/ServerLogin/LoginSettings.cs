@@ -1,0 +1,71 @@
+using System.Text;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Records the settings that connect_query and login event triggers make on a new server. RESET ALL removes them, so
+/// dcp has to set them again.
+/// </summary>
+internal static class LoginSettings
+{
+    private const int FirstVersionWithTriggers = 17;
+
+    private const string HasTriggerQuery =
+        "SELECT dathasloginevt FROM pg_catalog.pg_database WHERE datname OPERATOR(pg_catalog.=) pg_catalog.current_database()";
+
+    /// <summary>The server's login may have made settings.</summary>
+    internal static bool MayExist(ServerConnection server) =>
+        server.Pool.Database.Config.ConnectQuery is { Length: > 0 } || SupportsTriggers(server);
+
+    internal static async Task<bool> HasTriggerAsync(ServerConnection server, TimeSpan timeout) =>
+        SupportsTriggers(server) && (await ServerQuery.QueryAsync(server, HasTriggerQuery, timeout)).FirstValue == "t";
+
+    /// <summary>
+    /// Runs connect_query, and records the session's settings. If the query fails, this is only logged. False if the
+    /// server can no longer be used.
+    /// </summary>
+    internal static async Task<bool> LoadAsync(ServerConnection server, TimeSpan timeout)
+    {
+        if (server.DedicatedStartup is not null || !MayExist(server))
+            return true;
+
+        SharedDeadline deadline = new(server.Reactor.Clock, timeout);
+        var (schema, query) = (server.Pool.Database.Schema, server.Pool.Database.Config.ConnectQuery);
+        if (await HasTriggerAsync(server, timeout))
+            await schema.ScanFunctionSettingsAsync(server);
+        else if (string.IsNullOrEmpty(query))
+            return server.IsUsable;
+
+        if (!string.IsNullOrEmpty(query) && server.IsUsable)
+        {
+            if (await ServerQuery.RunAsync(server, query, deadline.Remaining) is { } error)
+                server.Pool.Set.Log.ConnectQueryFailed(server.LogName, error.Message);
+
+            // Reading the text adds the custom settings that it names.
+            var schemaEffects = SchemaEffects.CreateEmpty(schema.CustomSettings, routesReads: false);
+            SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(query), LexerRules.Standard, schemaEffects);
+        }
+
+        var probeSql = StateProbeSql.Build(StateEffects.Settings, schema.CustomSettings.All, server.Dialect);
+        var result = server.IsUsable
+            ? await ServerQuery.QueryAsync(server, probeSql, deadline.Remaining)
+            : new ServerQueryResult();
+        var settings = ParameterValues.Empty;
+        foreach (var (name, value) in new StateProbeResult(result.Rows).Settings)
+        {
+            if (SettingNames.IsUnlisted(name) && server.Defaults.NeedsLoad(name))
+                await server.Defaults.LoadAsync(name);
+
+            if (!SettingNames.IsUnlisted(name) || !server.Defaults.IsDefault(name, value))
+                settings = settings.With(name, server.IsReported(name) ? server.Reported[name]! : value);
+        }
+
+        server.ConnectQueryParameters = server.Overrides = settings;
+        return server.IsUsable && result.Error?.IsFatal != true;
+    }
+
+    private static bool SupportsTriggers(ServerConnection server) =>
+        server.Dialect.HasLoginTriggers
+        && SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= FirstVersionWithTriggers;
+}

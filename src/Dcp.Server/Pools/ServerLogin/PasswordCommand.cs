@@ -1,0 +1,133 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text;
+using System.Text.RegularExpressions;
+using Dcp.Server.Config.Secrets;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Runs a program that prints a password, and gives up on it after a time. Any thread; blocks none for longer than a
+/// program takes to start.
+/// </summary>
+internal static partial class PasswordCommand
+{
+    /// <summary>Bytes of standard error that are read; the rest is dropped.</summary>
+    private const int MaxStderrBytes = 1000;
+
+    /// <summary>Length from which a piece of the output is hidden in standard error.</summary>
+    private const int MinRedactedLength = 4;
+
+    private const string Redacted = "***";
+
+    /// <param name="command">The program and its arguments.</param>
+    internal static async Task<PasswordResult> RunAsync(IReadOnlyList<string> command, TimeSpan timeout)
+    {
+        var name = Path.GetFileName(command[0]);
+        ProcessStartInfo info = new(command[0], command.Skip(1))
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        try
+        {
+            using var process = Process.Start(info)!;
+            using CancellationTokenSource timeoutSource = new(timeout);
+            try
+            {
+                process.StandardInput.Close();
+                var output = ReadAsync(
+                    process.StandardOutput.BaseStream,
+                    UserList.MaxSecretLength + 2,
+                    timeoutSource.Token
+                );
+                var stderr = ReadAsync(process.StandardError.BaseStream, MaxStderrBytes, timeoutSource.Token);
+                await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
+                return ToResult(
+                    name,
+                    process.ExitCode,
+                    await output.ConfigureAwait(false),
+                    await stderr.ConfigureAwait(false)
+                );
+            }
+            catch (OperationCanceledException)
+            {
+                process.Kill(entireProcessTree: true);
+                return PasswordResult.Failed(
+                    $"{name} took longer than {timeout.TotalSeconds:0.###} s (password_timeout)"
+                );
+            }
+        }
+        catch (Win32Exception exception)
+        {
+            return PasswordResult.Failed($"{name} could not be started", exception.Message);
+        }
+    }
+
+    /// <summary>Reads to the end, so that the program never waits, and keeps the beginning.</summary>
+    private static async Task<string> ReadAsync(Stream stream, int maxBytes, CancellationToken cancellation)
+    {
+        var kept = new byte[maxBytes];
+        var dropped = new byte[1024];
+        var length = 0;
+        while (true)
+        {
+            var hasSpace = length < maxBytes;
+            var count = await stream
+                .ReadAsync(hasSpace ? kept.AsMemory(length) : dropped, cancellation)
+                .ConfigureAwait(false);
+            if (count == 0)
+                return Encoding.UTF8.GetString(kept, 0, length);
+            if (hasSpace)
+                length += count;
+        }
+    }
+
+    private static PasswordResult ToResult(string name, int exitCode, string output, string stderr)
+    {
+        var password = output.TrimEnd('\n', '\r');
+        var detail = RedactStderr(stderr, output);
+        if (exitCode != 0)
+            return PasswordResult.Failed($"{name} exited with status {exitCode}", detail);
+        if (password.Length == 0)
+            return PasswordResult.Failed($"{name} printed nothing", detail);
+        if (password.AsSpan().ContainsAny('\n', '\r', '\0'))
+            return PasswordResult.Failed($"{name} printed more than one line", detail);
+        return Encoding.UTF8.GetByteCount(password) > UserList.MaxSecretLength
+            ? PasswordResult.Failed($"{name} printed more than {UserList.MaxSecretLength} bytes", detail)
+            : new PasswordResult(password);
+    }
+
+    /// <summary>
+    /// The first line of standard error, without anything that may be a password. Any part of the output may be one,
+    /// and standard error may have it quoted or cut off.
+    /// </summary>
+    private static string RedactStderr(string stderr, string output)
+    {
+        var lines = stderr.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        // A trace (sh -x) has the values of variables, also those that were never printed.
+        if (lines.Any(line => line.StartsWith('+')))
+            return "standard error omitted: it is a shell trace, which may contain passwords";
+        var line = lines.FirstOrDefault() ?? "";
+        var text = line.ToCharArray();
+        for (var i = 0; i + MinRedactedLength <= line.Length; i++)
+        {
+            if (output.AsSpan().Contains(line.AsSpan(i, MinRedactedLength), StringComparison.Ordinal))
+                text.AsSpan(i, MinRedactedLength).Clear();
+        }
+
+        line = new string(text);
+        foreach (var word in output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (word.Length < MinRedactedLength)
+                line = line.Replace(word, "\0", StringComparison.Ordinal);
+        }
+
+        return PossibleSecret().Replace(line, Redacted);
+    }
+
+    /// <summary>Cleared characters, and long words with a digit, which look like tokens.</summary>
+    [GeneratedRegex(@"\x00+|(?=[\w+%-]*[0-9])[\w+%-]{20,}")]
+    private static partial Regex PossibleSecret();
+}

@@ -1,0 +1,69 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Checks whether the host of a server that has just logged in has the role that target_session_attrs requires. On the
+/// server's reactor.
+/// </summary>
+internal static class RoleCheck
+{
+    /// <summary>Null if the host has the role. Otherwise the server is closed.</summary>
+    internal static async Task<ServerLoginFailure?> RunAsync(
+        ServerConnection server,
+        TargetSet targets,
+        TargetState target,
+        SessionAttrs requiredRole,
+        SharedDeadline deadline
+    )
+    {
+        RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
+        var queryTimeline = !target.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
+        if (await probe.RunAsync(server.LoginParameters, queryRole: true, queryTimeline) is not { } info)
+            return CloseAndFail(server, "could not determine whether the server is writable");
+        target.HidesTimeline |= probe.HidesTimeline;
+        var role = info.Role;
+        DatabaseTargets.ApplyHostInfo(server.Pool.Set, server.Pool.Database, target, info);
+        if (target.Successor is { } successor)
+            return CloseAndFail(server, $"server was replaced: {successor.Name} is the primary", isWrongRole: true);
+        var hasRequiredRole =
+            requiredRole == SessionAttrs.PreferStandby
+                ? role.InRecovery || !targets.Members.Any(MayBeStandby)
+                : role.Satisfies(requiredRole);
+        return hasRequiredRole
+            ? null
+            : CloseAndFail(
+                server,
+                $"server is a {role.Label}, which does not match target_session_attrs",
+                isWrongRole: true
+            );
+
+        bool MayBeStandby(TargetState other) =>
+            !ReferenceEquals(other, target) && other.IsAvailable && other.Role is null or { InRecovery: true };
+    }
+
+    private static async Task<HostReply> QueryAsync(ServerConnection server, string query, TimeSpan timeout)
+    {
+        var result = await ServerQuery.QueryAsync(server, query, timeout);
+        return result.Error is null
+            ? new HostReply(result.Rows.FirstOrDefault(), IsRejected: false)
+            : new HostReply(null, IsRejected: server.IsUsable);
+    }
+
+    /// <param name="isWrongRole">The host is healthy, but has another role.</param>
+    private static ServerLoginFailure CloseAndFail(ServerConnection server, string message, bool isWrongRole = false)
+    {
+        FrontendMessages.WriteTerminate(server.Connection!);
+        server.Connection!.Close();
+        return new ServerLoginFailure(
+            new PoolError(SqlState.ConnectionFailure, message),
+            IsRejected: false,
+            IsUnreachable: isWrongRole
+        )
+        {
+            IsWrongRole = isWrongRole,
+        };
+    }
+}

@@ -1,0 +1,235 @@
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The steps before a client gets a server: the login of a new one, or the check query for one that was idle for a long
+/// time.
+/// </summary>
+internal static class ServerActivator
+{
+    /// <summary>
+    /// Maximum number of attempts to get a slot for a connection that listens. Before each, another server is closed.
+    /// </summary>
+    private const int MaxSlotAttempts = 20;
+
+    private static readonly TimeSpan s_slotRetryDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan s_maxUnreachableDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Begins the login. Any thread.</summary>
+    /// <param name="owner">The only client of this server, or null.</param>
+    internal static void Open(ServerConnection server, Waiter? owner) =>
+        RunOnReactor(server, () => owner is null ? OpenAsync(server) : OpenAsync(server, owner));
+
+    /// <summary>Starts the check query (server_check_query). Any thread.</summary>
+    internal static void Check(ServerConnection server) => RunOnReactor(server, () => CheckAsync(server));
+
+    /// <summary>
+    /// Opens a connection for listening at this address. Null if that fails or the limits do not allow it; the log has
+    /// the reason. On <paramref name="reactor"/>.
+    /// </summary>
+    internal static async Task<ServerConnection?> OpenListeningAsync(
+        Pool pool,
+        EndPoint endPoint,
+        string encoding,
+        Reactor reactor
+    )
+    {
+        Signal signal = new(reactor);
+        Waiter waiter = new(signal)
+        {
+            ListenEndPoint = endPoint,
+            // This name tells the database's operator the purpose of the connection.
+            DedicatedStartup = [new("client_encoding", encoding), new("application_name", "dcp listens")],
+        };
+        var pause = pool.Settings.ServerConnectRate is > 0 and var rate
+            ? TimeSpan.FromSeconds(1) / rate
+            : TimeSpan.Zero;
+        pool.RentDedicated(waiter);
+        for (var attempt = 0; waiter is { Server: null, Failure: null }; attempt++)
+        {
+            if (attempt >= MaxSlotAttempts && pool.TryCancelWait(waiter))
+                return null;
+
+            using Deadline deadline = new(signal, waiter.IsAssigned ? null : pause + s_slotRetryDelay);
+            await signal.WaitAsync();
+            if (deadline.IsExpired)
+                pool.GrowForWaiters();
+        }
+
+        return waiter.Server;
+    }
+
+    private static void RunOnReactor(ServerConnection server, Func<Task> work)
+    {
+        if (server.Reactor.IsCurrent)
+            _ = server.Pool.Set.Log.WatchAsync(work(), server.LogName);
+        else
+            server.Reactor.Post(() => RunOnReactor(server, work));
+    }
+
+    private static async Task OpenAsync(ServerConnection server)
+    {
+        var pool = server.Pool;
+        if (await LogInAsync(server) is { } failure)
+        {
+            OnLoginFailed(server, failure);
+            return;
+        }
+
+        if (!server.IsUsable)
+        {
+            OnNewServerLost(server);
+            return;
+        }
+
+        pool.CountersByReactor[server.Reactor.Index]
+            .Latencies.Record(LatencyKind.ServerLogin, server.ConnectedAt - server.StartedAt);
+        pool.Return(server);
+        pool.Grow();
+    }
+
+    private static async Task OpenAsync(ServerConnection server, Waiter owner)
+    {
+        var failure = await LogInAsync(server);
+        owner.IsAssigned = false;
+        if (failure is not null)
+        {
+            // The reason is already in the log.
+            var error =
+                failure.IsRejected && !server.IsListening
+                    ? failure.Error with
+                    {
+                        Message = "login failed",
+                        Detail = failure.Error.Message,
+                    }
+                    : failure.ClientError;
+            server.Pool.Discard(server, failure.IsRejected ? error.Message : failure.Error.Message);
+            owner.Failure = error;
+        }
+        else if (owner.IsAbandoned)
+        {
+            server.Pool.Discard(server, PoolReason.ClientLeft);
+            return;
+        }
+        else
+        {
+            owner.Server = server;
+        }
+
+        owner.Signal.Set();
+    }
+
+    private static async Task<ServerLoginFailure?> LogInAsync(ServerConnection server)
+    {
+        ServerLoginFailure? failure;
+        try
+        {
+            failure = await ServerLogin.RunAsync(server, server.Pool.Settings.ConnectTimeout);
+        }
+        catch (Exception exception)
+        {
+            // An error in dcp. The caller closes the server, and its slot in the pool is free again.
+            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            failure = new ServerLoginFailure(
+                new PoolError(SqlState.InternalError, "internal error"),
+                IsRejected: false
+            );
+        }
+
+        if (failure is null)
+            server.Pool.OnServerLoggedIn(server);
+        server.Pool.Set.FailedLogins.RecordServerLogin(server.Pool, failure);
+        return UpdateOutage(server, failure);
+    }
+
+    /// <summary>
+    /// Records whether the database can be reached. If it is given up, new clients get an error instead of waiting.
+    /// </summary>
+    private static ServerLoginFailure? UpdateOutage(ServerConnection server, ServerLoginFailure? failure)
+    {
+        var (pools, database) = (server.Pool.Set, server.Pool.Database);
+        if (server.Pool.IsRemoved)
+            return failure;
+        if (failure?.HostErrors is { } hostErrors)
+            return failure with
+            {
+                ClientError = database.Outage.OnUnreachable(pools, database, hostErrors),
+                IsUnreachable = !database.Outage.HasTimedOut(pools),
+            };
+        if (failure is null or { AnyHostReached: true })
+            database.Outage.OnReachable(pools, database);
+        return failure;
+    }
+
+    /// <summary>
+    /// Handles the loss of a server before its client has it. Others would probably follow it at once, so there is a
+    /// pause first, as after a failed login.
+    /// </summary>
+    internal static void OnNewServerLost(ServerConnection server) =>
+        OnLoginFailed(
+            server,
+            new ServerLoginFailure(
+                new PoolError(SqlState.ConnectionFailure, PoolReason.ServerClosed),
+                IsRejected: false,
+                IsUnreachable: true
+            )
+        );
+
+    /// <summary>Handles a failed login of a server for waiting clients.</summary>
+    private static void OnLoginFailed(ServerConnection server, ServerLoginFailure failure)
+    {
+        var pool = server.Pool;
+        var maxDelay = GetMaxRetryDelay(pool, failure);
+        var now = server.Reactor.Clock.GetTimestamp();
+        var decision = pool.WithLock(scheduler => scheduler.OnLoginFailed(failure, maxDelay, now));
+        pool.Discard(server, failure.Error.Message);
+        // Waiting does not help after a rejection by the server itself.
+        if (decision.Action == PoolAction.Fail)
+            pool.FailWaiters(failure.ClientError, onlyInLogin: !failure.IsRejected);
+        server.Reactor.Schedule(decision.RetryDelay, pool.Grow);
+    }
+
+    /// <summary>
+    /// The longest pause before the next attempt. An unreachable host may be back at any moment, and one of several may
+    /// be promoted, so clients must not wait long until that is noticed.
+    /// </summary>
+    private static TimeSpan GetMaxRetryDelay(Pool pool, ServerLoginFailure failure)
+    {
+        var maxDelay = pool.Settings.ServerLoginRetry;
+        var mayRecoverSoon = failure.HostErrors is not null || pool.Set.GetTargets(pool.Database).Members.Count > 1;
+        return mayRecoverSoon && maxDelay > s_maxUnreachableDelay ? s_maxUnreachableDelay : maxDelay;
+    }
+
+    /// <summary>
+    /// Time limit for the check query. A host that is down may be frozen, so its servers get only as much time as its
+    /// checks.
+    /// </summary>
+    private static TimeSpan GetCheckTimeout(ServerConnection server)
+    {
+        var timeout = server.Pool.Settings.ConnectTimeout;
+        return server.TargetState is { IsHealthy: false, Entry.Check.EffectiveTimeout: var check } && check < timeout
+            ? check
+            : timeout;
+    }
+
+    private static async Task CheckAsync(ServerConnection server)
+    {
+        var settings = server.Pool.Settings;
+        // Messages that the server sent while idle are read first, because one may be its goodbye.
+        var problem = server.Connection!.IsAlive ? AsyncMessages.Drain(server) : ServerConnection.CrashedMessage;
+        if (problem is null && settings.CheckQuery is { } query)
+        {
+            var error = await ServerQuery.RunAsync(server, query, GetCheckTimeout(server));
+            problem = error?.Message ?? (server.IsUsable ? null : "not in sync");
+        }
+
+        if (problem is null)
+            server.Pool.Return(server);
+        else
+            server.Pool.Discard(server, $"check query failed: {problem}");
+    }
+}

@@ -1,0 +1,175 @@
+using System.Net;
+using Dcp.Client;
+using Dcp.Net;
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Opens a connection to a database's host for a login or a cancel request, encrypted as server_tls_sslmode requires.
+/// </summary>
+internal static class ServerConnector
+{
+    private const char NoResponse = '\uffff';
+
+    /// <summary>The error for clients. The log has the details of the certificate.</summary>
+    private static readonly PoolError s_wrongCertificate = new(
+        SqlState.ConnectionFailure,
+        "could not verify the certificate of the database host"
+    );
+
+    /// <summary>
+    /// Opens the connection, on the reactor where it will be used. <paramref name="timeout"/> is for the whole
+    /// procedure.
+    /// </summary>
+    /// <param name="user">The user whose certificate is sent, if each user has one.</param>
+    /// <param name="encryption">One of the encryptions from <see cref="ServerTls.GetEncryptionAttempts"/>.</param>
+    internal static async Task<ServerConnectResult> OpenAsync(
+        DatabaseRegistry registry,
+        Reactor reactor,
+        Target target,
+        EndPoint endPoint,
+        string user,
+        Encryption encryption,
+        TimeSpan timeout
+    )
+    {
+        SharedDeadline deadline = new(reactor.Clock, timeout);
+        var tls = registry.ServerTls;
+        TlsClient? client = null;
+        if (encryption != Encryption.None && tls.Mode != SslMode.Disable)
+        {
+            var loaded = await tls.GetForUserAsync(user, reactor);
+            client = loaded.Value;
+            if (client is null)
+                return NoCertificate(user, loaded.Problems);
+        }
+
+        var result = await reactor.ConnectAsync(endPoint, SocketOptions.From(registry.Settings), timeout);
+        if (result.Connection is not { } connection)
+        {
+            var reason = ConnectError.Describe(result.Error, endPoint);
+            return Failed($"connect failed: {reason}") with { IsUnreachable = true, ConnectError = reason };
+        }
+
+        if (client is null)
+            return new ServerConnectResult(connection, "", "");
+        return tls.IsDirect
+            ? await HandshakeAsync(connection, client, target, user, isDirect: true, deadline.Remaining)
+            : await EncryptAsync(connection, client, encryption, target, user, deadline);
+    }
+
+    private static async Task<ServerConnectResult> EncryptAsync(
+        Connection connection,
+        TlsClient client,
+        Encryption encryption,
+        Target target,
+        string user,
+        SharedDeadline deadline
+    )
+    {
+        FrontendMessages.WriteSslRequest(connection);
+        connection.Flush();
+        var response = await ReadSslResponseAsync(connection, deadline.Remaining);
+        if (response == 'S')
+            return await HandshakeAsync(connection, client, target, user, isDirect: false, deadline.Remaining);
+        if (response == 'N' && encryption == Encryption.IfOffered)
+            return new ServerConnectResult(connection, "", "");
+        connection.Abort();
+        if (response == NoResponse)
+            return Failed("connect timeout") with { IsUnreachable = true };
+        return Failed(response == 'N' ? "server does not support TLS" : "server did not respond to the SSL request");
+    }
+
+    private static async Task<ServerConnectResult> HandshakeAsync(
+        Connection connection,
+        TlsClient client,
+        Target target,
+        string user,
+        bool isDirect,
+        TimeSpan timeout
+    )
+    {
+        TlsTarget tlsTarget = new(client, target.Host, isDirect ? TlsSetup.Protocol : null);
+        var handshake = await TlsConnection.ConnectAsync(connection, tlsTarget, timeout);
+        if (handshake.Connection is { } encrypted)
+        {
+            // A server that accepts TLS without confirming the protocol's name may not be PostgreSQL.
+            if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
+                return new ServerConnectResult(encrypted, TlsNames.Describe(encrypted), "");
+            encrypted.Abort();
+            return Failed("server accepted direct TLS without PostgreSQL's ALPN protocol name");
+        }
+
+        return handshake.Failure switch
+        {
+            TlsFailure.Certificate or TlsFailure.Name => Failed(
+                $"TLS handshake failed: certificate verify failed: {handshake.Error}"
+            ) with
+            {
+                IsUnreachable = true,
+                CertificateError = s_wrongCertificate,
+            },
+            TlsFailure.Alert when TlsAlert.FindCertificateAlert(handshake.Error) is { } alert => Failed(alert) with
+            {
+                CertificateError = CertificateRejected(user, alert),
+                IsTlsFailure = true,
+            },
+            TlsFailure.Timeout => Failed($"TLS handshake failed: {handshake.Error}"),
+            _ => Failed($"TLS handshake failed: {handshake.Error}") with { IsTlsFailure = true },
+        };
+    }
+
+    /// <summary>
+    /// The byte that answers SSLRequest; 0 if none arrived, or <see cref="NoResponse"/> if there was no response in
+    /// time.
+    /// </summary>
+    private static async Task<char> ReadSslResponseAsync(Connection connection, TimeSpan timeout)
+    {
+        Signal signal = new(connection.Reactor);
+        connection.Owner = signal;
+        using (Deadline deadline = new(signal, timeout))
+        {
+            while (connection.Input.IsEmpty && connection.IsAlive && !deadline.IsExpired)
+                await signal.WaitAsync();
+        }
+
+        connection.Owner = null;
+
+        if (connection.Input.IsEmpty && connection.IsAlive)
+            return NoResponse;
+
+        // More than one byte would be unencrypted text that an attacker could have inserted.
+        if (connection.Input.Length != 1)
+            return '\0';
+        var response = (char)connection.Input[0];
+        connection.Consume(1);
+        return response;
+    }
+
+    /// <summary>The error after the database has rejected the user's certificate. It concerns only this user.</summary>
+    /// <param name="alert">From <see cref="TlsAlert.FindCertificateAlert"/>.</param>
+    internal static PoolError CertificateRejected(string user, string alert) =>
+        new(SqlState.InvalidAuthorization, $"the database rejected the TLS certificate of user \"{user}\": {alert}");
+
+    /// <summary>The client's error has only the names of the files. The log has their paths.</summary>
+    private static ServerConnectResult NoCertificate(string user, IReadOnlyList<string> problems)
+    {
+        const string prefix = "no usable TLS client certificate for user";
+        var brief = problems.Select(text =>
+            string.Join(' ', text.Split(' ').Select(word => word.StartsWith('/') ? Path.GetFileName(word) : word))
+        );
+        return Failed($"{prefix} \"{user}\": {string.Join("; ", problems)}") with
+        {
+            CertificateError = new PoolError(
+                SqlState.InvalidAuthorization,
+                $"{prefix} \"{user}\": {string.Join("; ", brief)}"
+            ),
+        };
+    }
+
+    private static ServerConnectResult Failed(string error) => new(null, "", error);
+}

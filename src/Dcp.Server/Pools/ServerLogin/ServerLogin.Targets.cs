@@ -1,0 +1,137 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <content>The choice of a target for a new server, and of the next one after a failure.</content>
+internal static partial class ServerLogin
+{
+    /// <summary>The shortest time limit for one of several hosts.</summary>
+    private static readonly TimeSpan s_minHostTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Opens and logs in a server, on one host after another. Null if it is ready. On the server's reactor.
+    /// </summary>
+    internal static async Task<ServerLoginFailure?> RunAsync(ServerConnection server, TimeSpan timeout)
+    {
+        SharedDeadline deadline = new(server.Reactor.Clock, timeout);
+        var targets = server.Pool.Set.GetTargets(server.Pool.Database);
+        var requiredRole = server.DedicatedStartup is null
+            ? server.Pool.Database.Config.SessionAttrs
+            : SessionAttrs.Any;
+        await targets.RefreshAsync();
+        List<TargetState> tried = [.. targets.Members.Where(target => !IsEligible(server, target))];
+        HostFailures failures = new(targets);
+        List<TargetState>? fallbacks = null;
+        ServerLoginFailure? failure = null;
+        TargetState? previous = null;
+        while (true)
+        {
+            BalanceRequest request = new(
+                RequiredRole: requiredRole,
+                Tried: tried,
+                PreferLeastLoaded: targets.NeedsRebalance
+            );
+            var target = targets.Acquire(request, out _);
+            if (target is null && fallbacks is not null)
+            {
+                // No standby is available, so hosts that were skipped are used now.
+                tried.RemoveAll(fallbacks.Contains);
+                (fallbacks, requiredRole) = (null, SessionAttrs.Any);
+                continue;
+            }
+
+            if (target is null)
+                return failures.Summarize(failure ?? Unavailable("no target is up"));
+            if (failure is not null && !ReferenceEquals(previous?.Entry, target.Entry))
+                LogAttempt(server, failure);
+            previous = target;
+            tried.Add(target);
+            if (deadline.IsExpired)
+            {
+                TargetSet.Release(target);
+                return failures.Summarize(failure ?? Unavailable("connect timeout"));
+            }
+
+            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - tried.Count);
+            failure = await AttemptAsync(server, target, hostTimeout);
+
+            // The host may just have shut down, or may reject this user's certificate without a response. A second
+            // attempt tells.
+            if (failure is { ClosedAfterCertificate: true })
+                failure = await AttemptAsync(server, target, hostTimeout);
+            if (failure is { ClosedAfterCertificate: true })
+                failure = CertificateSilentlyRejected(server);
+            if (failure is null && requiredRole != SessionAttrs.Any)
+            {
+                failure = await RoleCheck.RunAsync(server, targets, target, requiredRole, deadline);
+                if (failure is not null && requiredRole == SessionAttrs.PreferStandby)
+                    (fallbacks ??= []).Add(target);
+            }
+
+            if (failure is null)
+            {
+                OnConnected(server, targets, target);
+                return null;
+            }
+
+            failures.RecordFailure(target, failure);
+            if (failure is { IsRejected: true, IsHostSpecific: false })
+                return failures.Summarize(failure);
+            if (failure.Error.SqlState == SqlState.AdminShutdown)
+                targets.OnHostShutdown(target);
+            else if (!failure.IsWrongRole)
+                targets.OnConnectFailed(target, failure.Error.Message);
+        }
+    }
+
+    /// <summary>Most servers may be at any host.</summary>
+    private static bool IsEligible(ServerConnection server, TargetState target) =>
+        server.RequiredEndPoint?.Equals(target.EndPoint)
+        ?? ReferenceEquals(server.Pool.Database.StandbyTarget ?? target, target);
+
+    /// <summary>
+    /// Tries one host. An unexpected error counts as a failed login, so that the slot under the limits is released.
+    /// For example, the host may forbid what a login needs, as FIPS does with MD5.
+    /// </summary>
+    private static async Task<ServerLoginFailure?> AttemptAsync(
+        ServerConnection server,
+        TargetState target,
+        TimeSpan timeout
+    )
+    {
+        try
+        {
+            return await ConnectAsync(server, target, timeout);
+        }
+        catch (Exception exception)
+        {
+            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            server.Connection?.Abort();
+            return ConnectionFailed($"cannot log in to the database: {exception.Message}");
+        }
+    }
+
+    private static void OnConnected(ServerConnection server, TargetSet targets, TargetState target)
+    {
+        server.TargetState = target;
+        targets.OnConnected(target);
+        // The host may have been taken out of use during the login.
+        if (!target.IsAvailable)
+            server.CloseReason ??= DrainDecision.Drained;
+        server.OnAccepted();
+        DatabaseTargets.OnRoleReported(server);
+    }
+
+    /// <summary>The time limit for one host. If there are several, time must be left for the others.</summary>
+    private static TimeSpan GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHosts)
+    {
+        if (otherHosts <= 0)
+            return remaining;
+        var hostTimeout = timeout / (otherHosts + 1);
+        if (hostTimeout < s_minHostTimeout)
+            hostTimeout = s_minHostTimeout;
+        return hostTimeout < remaining ? hostTimeout : remaining;
+    }
+}

@@ -1,0 +1,338 @@
+using System.Net;
+using Dcp.Net;
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Opens a new server, from nothing to its first ReadyForQuery: target, address, connection, encryption, password,
+/// connect_query. server_connect_timeout is the limit for all of it. <c>ServerLogin.Targets.cs</c> chooses the target.
+/// </summary>
+internal static partial class ServerLogin
+{
+    /// <summary>
+    /// Logs the failure of one target before the next is tried, because no other place would show it.
+    /// </summary>
+    private static void LogAttempt(ServerConnection server, ServerLoginFailure failure) =>
+        server.Pool.Set.Log.ServerClosed(
+            server.LogName,
+            failure.Error.Message,
+            (long)server.Reactor.Elapsed(server.StartedAt, server.Reactor.Now).TotalSeconds
+        );
+
+    /// <summary>Tries one host, with one kind of encryption, and then with the other if the mode has two.</summary>
+    private static async Task<ServerLoginFailure?> ConnectAsync(
+        ServerConnection server,
+        TargetState targetState,
+        TimeSpan timeout
+    )
+    {
+        var target = targetState.Entry.Target;
+        if (targetState.EndPoint is not { } endPoint)
+            return target.Host.Length == 0
+                ? Unavailable("the database entry has no host") with
+                {
+                    ConnectError = "the database entry has no host",
+                }
+                : Unavailable($"server DNS lookup failed: {target.Host}") with
+                {
+                    ConnectError = "could not resolve host name",
+                };
+        return server.Pool.Database.Config.PasswordSource.IsSet
+            ? await ExpiringPasswordLogin.RunAsync(server, target, credentials =>
+                ConnectAsync(server, targetState, endPoint, credentials, timeout)
+            )
+            : await ConnectAsync(server, targetState, endPoint, server.Pool.Credentials, timeout);
+    }
+
+    private static async Task<ServerLoginFailure?> ConnectAsync(
+        ServerConnection server,
+        TargetState targetState,
+        EndPoint endPoint,
+        ServerCredentials credentials,
+        TimeSpan timeout
+    )
+    {
+        if (server.Pool.Set.Log.IsVerbose)
+            server.Pool.Set.Log.ServerConnecting(server.LogName, endPoint);
+        SharedDeadline deadline = new(server.Reactor.Clock, timeout);
+        var (first, second) = server.Pool.Set.Registry.ServerTls.GetEncryptionAttempts(targetState.Entry.Target);
+        var failure = await ConnectAsync(server, targetState, endPoint, credentials, first, deadline);
+        if (failure is not { MayDependOnEncryption: true } || second is not { } fallback || deadline.IsExpired)
+            return failure;
+        if (!failure.IsRejected)
+            LogAttempt(server, failure);
+        var retryFailure = await ConnectAsync(server, targetState, endPoint, credentials, fallback, deadline);
+
+        // Of two rejections, the encrypted one is more useful. The other may only be about the encryption.
+        return retryFailure is null || (retryFailure.IsRejected && (!failure.IsRejected || fallback != Encryption.None))
+            ? retryFailure
+            : failure;
+    }
+
+    private static async Task<ServerLoginFailure?> ConnectAsync(
+        ServerConnection server,
+        TargetState targetState,
+        EndPoint endPoint,
+        ServerCredentials credentials,
+        Encryption encryption,
+        SharedDeadline deadline
+    )
+    {
+        var target = targetState.Entry.Target;
+        var result = await ServerConnector.OpenAsync(
+            server.Pool.Set.Registry,
+            server.Reactor,
+            target,
+            endPoint,
+            server.Pool.User.Name,
+            encryption,
+            deadline.Remaining
+        );
+        if (result.CertificateError is { } certificateError)
+            return Rejected(server, certificateError, result.Error) with
+            {
+                IsHostSpecific = result.IsUnreachable,
+                MayDependOnEncryption = result.IsTlsFailure,
+            };
+        if (result.Connection is not { } connection)
+            return ConnectionFailed($"{result.Error} ({target})") with
+            {
+                IsUnreachable = result.IsUnreachable,
+                MayDependOnEncryption = result.IsTlsFailure,
+                ConnectError = result.ConnectError,
+            };
+        server.OnConnected(connection, target, endPoint, result.Tls);
+        var failure = await LogInAsync(server, credentials, deadline.Remaining)
+            ?? (
+                await LoginSettings.LoadAsync(server, deadline.Remaining)
+                    ? null
+                    : ConnectionFailed("connect_query left the connection unusable")
+            )
+            ?? await LoadSchemaAsync(server);
+        if (failure is null)
+            await LocalityProbe.RunAsync(server, targetState, deadline.Remaining);
+        if (failure is null && !server.IsUsable)
+            failure = Unavailable("server was not ready after login");
+        if (failure is not null)
+            connection.Abort();
+
+        // If the host did not support the requested encryption, it was already tried without.
+        return
+            failure is { MayDependOnEncryption: true } && encryption == Encryption.IfOffered && result.Tls.Length == 0
+            ? failure with
+            {
+                MayDependOnEncryption = false,
+            }
+            : failure;
+    }
+
+    private static async Task<ServerLoginFailure?> LogInAsync(
+        ServerConnection server,
+        ServerCredentials credentials,
+        TimeSpan timeout
+    )
+    {
+        var connection = server.Connection!;
+        Signal signal = new(server.Reactor);
+        connection.Owner = signal;
+        using Deadline deadline = new(signal, timeout);
+        using DatabaseLogin login = new(connection, credentials, server.Pool.Set.ScramKeys);
+        var hasResponse = false;
+        WriteStartup(server);
+        try
+        {
+            while (true)
+            {
+                hasResponse |= !connection.Input.IsEmpty;
+                var step = await login.NextAsync();
+                var state = login.State;
+                if (step == LoginStep.Done)
+                {
+                    server.OnLoggedIn(state.Parameters, state.ProcessId, state.CancelKey);
+                    server.Pool.Set.LoginNotices.LogIfChanged(server, state.Notices);
+                    if (AsyncMessages.Drain(server) is not { } reason)
+                        return null;
+                    // The database has accepted the login and then ended the session, so the next one may work.
+                    return connection.Input is [(byte)BackendCode.ErrorResponse, ..]
+                        ? Unavailable(reason)
+                        : ConnectionFailed(reason);
+                }
+
+                if (step == LoginStep.Failed)
+                    return FromLoginFailure(server, state.Failure!);
+                if (step is not null)
+                    continue;
+                if (deadline.IsExpired)
+                    return Unavailable("connect timeout");
+                if (GetCertificateAlert(connection) is { } alert)
+                    return Rejected(server, ServerConnector.CertificateRejected(server.Pool.User.Name, alert), alert);
+                if (!connection.IsAlive)
+                    return ConnectionFailed("server closed the connection during login") with
+                    {
+                        ClosedAfterCertificate = SentUserCertificate(server) && !hasResponse,
+                    };
+                await signal.WaitAsync();
+            }
+        }
+        finally
+        {
+            connection.Owner = null;
+        }
+    }
+
+    private static void WriteStartup(ServerConnection server)
+    {
+        FrontendMessages.WriteStartupMessage(
+            server.Connection!,
+            StartupCode.Protocol30,
+            [
+                new("user", server.Pool.User.Name),
+                new("database", server.Pool.Database.Config.DbName),
+                .. server.DedicatedStartup ?? GetStartupParameters(server.Pool),
+            ]
+        );
+        server.Connection!.Flush();
+    }
+
+    /// <summary>The startup parameters of a server for all clients, to which RESET returns.</summary>
+    private static List<KeyValuePair<string, string>> GetStartupParameters(Pool pool)
+    {
+        var entry = pool.Database.Config;
+        List<KeyValuePair<string, string>> parameters = [];
+        if (entry.Cluster is { } cluster)
+            parameters.Add(new("options", $"--{VirtualCluster.Option}={cluster}"));
+        if (entry.ClientEncoding is { } encoding)
+            parameters.Add(new("client_encoding", encoding));
+        if (entry.DateStyle is { } dateStyle)
+            parameters.Add(new("datestyle", dateStyle));
+        if (entry.TimeZone is { } timeZone)
+            parameters.Add(new("timezone", timeZone));
+        if (entry.ApplicationName is { } name)
+            parameters.Add(new("application_name", name));
+        if (FollowerReads.AppliesToAllServers(entry))
+            parameters.Add(new(FollowerReads.Setting, "on"));
+        var quality = pool.Settings.QualityOfService;
+        if (entry.Dialect.HasQualityOfService && quality != QualityOfService.Usual)
+            parameters.Add(new("default_transaction_quality_of_service", ValueKinds.QualityOfService.Format(quality)));
+        return parameters;
+    }
+
+    /// <summary>
+    /// Asks the first server of a database for the functions and views that may change a session, if the response is
+    /// quick. Otherwise dcp asks when a client releases a server.
+    /// </summary>
+    private static async Task<ServerLoginFailure?> LoadSchemaAsync(ServerConnection server)
+    {
+        var schema = server.Pool.Database.Schema;
+        if (
+            server.DedicatedStartup is not null
+            || !schema.NeedsFirstLoad
+            || await schema.RefreshAsync(server, isClientWaiting: true)
+        )
+            return null;
+
+        // The next server need not ask again, so clients do not see this error.
+        return Unavailable("server was not ready after login");
+    }
+
+    /// <summary>
+    /// From TLS 1.3 on, the server checks dcp's certificate only after the handshake is complete on dcp's side.
+    /// </summary>
+    private static string? GetCertificateAlert(Connection connection) =>
+        connection is TlsConnection { IsAlive: false } tls ? TlsAlert.FindCertificateAlert(tls.Problem) : null;
+
+    private static bool SentUserCertificate(ServerConnection server) =>
+        server.Connection is TlsConnection && server.Pool.Set.Registry.ServerTls.UserCertificates is not null;
+
+    /// <summary>
+    /// The error if the host has twice closed the connection without a response after it received this user's
+    /// certificate. The host is reachable, so it rejects the certificate. Other users are not affected.
+    /// </summary>
+    private static ServerLoginFailure CertificateSilentlyRejected(ServerConnection server)
+    {
+        const string detail = "connection closed without a response";
+        return Rejected(
+            server,
+            ServerConnector.CertificateRejected(server.Pool.User.Name, detail),
+            $"TLS client certificate rejected: {detail}"
+        );
+    }
+
+    internal static ServerLoginFailure Rejected(ServerConnection server, PoolError error, string detail)
+    {
+        server.Pool.Set.Log.ServerLoginFailed(server.LogName, detail);
+        return new ServerLoginFailure(error, IsRejected: true);
+    }
+
+    private static ServerLoginFailure Unavailable(string message) =>
+        ConnectionFailed(message) with
+        {
+            IsUnreachable = true,
+        };
+
+    private static ServerLoginFailure ConnectionFailed(string message) =>
+        new(new PoolError(SqlState.ConnectionFailure, message), IsRejected: false);
+
+    /// <summary>
+    /// Forgets the error that the database does not exist. A healthy host gives it, and it may change at any moment, so
+    /// only clients that are already waiting get it. If the pool has a minimum, there is a pause first, so that its
+    /// servers are not tried again at once.
+    /// </summary>
+    private static void ClearFailureSoon(ServerConnection server)
+    {
+        var pool = server.Pool;
+        if (pool.Settings.MinServers > 0)
+            server.Reactor.Schedule(s_minHostTimeout, pool.ClearLoginFailure);
+        else
+            server.Reactor.Post(pool.ClearLoginFailure);
+    }
+
+    /// <summary>Logs and returns the meaning of "wrong password type" if there is no password at all.</summary>
+    private static string? DescribeMissingPassword(ServerConnection server, LoginFailure failure)
+    {
+        var pool = server.Pool;
+        if (
+            failure.ServerError is not null
+            || !failure.Message.EndsWith("wrong password type", StringComparison.Ordinal)
+            || pool.Credentials.Secret.Kind != SecretKind.NoPassword
+        )
+            return null;
+        var text = $"No password for user \"{pool.User.Name}\": add it to auth_file.";
+        pool.Set.Log.ServerLoginFailed(server.LogName, text);
+        return text;
+    }
+
+    /// <summary>
+    /// A server that is starting, stopping or full may accept a login later. Any other rejection is permanent.
+    /// </summary>
+    private static ServerLoginFailure FromLoginFailure(ServerConnection server, LoginFailure failure)
+    {
+        if (failure.ServerError is { } serverError)
+            server.Pool.Set.Log.ServerLoginFailed(server.LogName, $"{serverError.Severity} {serverError.Message}");
+        var isTransient =
+            failure.ServerError?.SqlState
+            is SqlState.CannotConnectNow
+                or SqlState.AdminShutdown
+                or SqlState.TooManyConnections;
+        var message = failure.ServerError is { } error ? error.Message : failure.Message;
+        if (failure.SqlState == SqlState.InvalidCatalogName)
+            ClearFailureSoon(server);
+        // The client would otherwise take it for the response to its own password.
+        var detail =
+            failure.ServerError?.SqlState == SqlState.InvalidPassword
+                ? "The database rejected dcp's password for this user. Check auth_file or the database entry."
+                : DescribeMissingPassword(server, failure);
+        return new ServerLoginFailure(new PoolError(failure.SqlState, message, detail), !isTransient)
+        {
+            MayDependOnEncryption =
+                failure is { ServerError: not null, IsAfterAuthentication: false }
+                && failure.SqlState != SqlState.CannotConnectNow,
+        };
+    }
+}

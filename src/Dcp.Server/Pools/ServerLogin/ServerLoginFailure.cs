@@ -1,0 +1,37 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>The reason why no server could be opened.</summary>
+/// <param name="IsRejected">The database rejected the login for a reason that does not change with time, such as a
+/// wrong password or a missing database.</param>
+/// <param name="IsUnreachable">The database was unreachable. Clients wait until it can be reached, as with
+/// PgBouncer.</param>
+internal sealed record ServerLoginFailure(PoolError Error, bool IsRejected, bool IsUnreachable = false)
+{
+    /// <summary>The error concerns only this host, so the database's other hosts are tried too.</summary>
+    internal bool IsHostSpecific { get; init; }
+
+    /// <summary>The error for clients, if it differs from the one in the log.</summary>
+    internal PoolError ClientError
+    {
+        get => field ?? Error;
+        init;
+    }
+
+    /// <summary>The reason why the host accepted no connection; null if it did.</summary>
+    internal string? ConnectError { get; init; }
+
+    /// <summary>Each host with the reason why it accepted no connection; null if one did, or may.</summary>
+    internal string? HostErrors { get; init; }
+
+    /// <summary>A host of the database accepted a connection.</summary>
+    internal bool AnyHostReached { get; init; }
+
+    /// <summary>The host is healthy, but does not have the role that target_session_attrs requires.</summary>
+    internal bool IsWrongRole { get; init; }
+
+    /// <summary>The connection ended without a response after this user's certificate was sent.</summary>
+    internal bool ClosedAfterCertificate { get; init; }
+
+    /// <summary>The host may answer differently with encryption instead of without, or the other way round.</summary>
+    internal bool MayDependOnEncryption { get; init; }
+}

@@ -1,0 +1,96 @@
+using Dcp.Net;
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>The TLS settings for servers (server_tls_sslmode and its files). Immutable.</summary>
+/// <param name="Client">The settings to offer and check; null with <see cref="SslMode.Disable"/>. Without a certificate
+/// if each user has one.</param>
+/// <param name="SettingsKey">The original settings. Servers that were opened with others have to be replaced.</param>
+internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string SettingsKey = "")
+{
+    /// <summary>
+    /// TLS begins without a request (server_tls_sslnegotiation). As in libpq, only if the mode allows no unencrypted
+    /// connection.
+    /// </summary>
+    internal bool IsDirect { get; private init; }
+
+    /// <summary>
+    /// The first encryption to try for a host, and the second if the first is rejected. As in libpq, <c>allow</c>
+    /// begins without encryption and <c>prefer</c> with it.
+    /// </summary>
+    internal (Encryption First, Encryption? Second) GetEncryptionAttempts(Target target) =>
+        target.IsUnix
+            ? (Encryption.None, null)
+            : Mode switch
+            {
+                SslMode.Disable => (Encryption.None, null),
+                SslMode.Allow => (Encryption.None, Encryption.Required),
+                SslMode.Prefer => (Encryption.IfOffered, Encryption.None),
+                _ => (Encryption.Required, null),
+            };
+
+    /// <summary>The certificates of the users; null if all users have the same one or none.</summary>
+    internal UserCertificates? UserCertificates { get; private init; }
+
+    /// <summary>
+    /// The TLS settings for this user; no value if the user's certificate is invalid. On the reactor.
+    /// </summary>
+    internal async ValueTask<TlsLoadResult<TlsClient>> GetForUserAsync(string user, Reactor reactor)
+    {
+        var now = reactor.Clock.GetUtcNow();
+        if (UserCertificates is null)
+            return new(Client, []);
+        return UserCertificates.Find(user, now) is { } found
+            ? new(found, [])
+            : await reactor.OffloadAsync(() => UserCertificates.Load(user, now));
+    }
+
+    /// <summary>
+    /// The TLS settings for a check with this user. Without a certificate, the check can still find out whether the
+    /// host answers.
+    /// </summary>
+    internal TlsClient? GetForCheck(string user, DateTimeOffset now) =>
+        UserCertificates is null
+            ? Client
+            : UserCertificates.Find(user, now) ?? UserCertificates.Load(user, now).Value ?? Client;
+
+    /// <summary>
+    /// Reads the certificate files. Null if one of them is invalid; <paramref name="problems"/> then has the reason.
+    /// </summary>
+    internal static ServerTls? Load(PoolerSettings settings, List<string> problems)
+    {
+        var mode = settings.ServerTlsSslMode;
+        var settingsKey = FormatSettings(settings);
+        if (mode == SslMode.Disable)
+            return new ServerTls(mode, null, settingsKey);
+        if (TlsSetup.LoadForServers(settings, problems) is not { } client)
+            return null;
+        return new ServerTls(mode, client, settingsKey)
+        {
+            IsDirect = settings.ServerTlsSslNegotiation == SslNegotiation.Direct && mode >= SslMode.Require,
+            UserCertificates = UserFile.IsPerUser(settings.ServerTlsCertFile)
+                ? new UserCertificates(
+                    client,
+                    settings.ServerTlsCertFile,
+                    TlsSetup.NullIfEmpty(settings.ServerTlsKeyFile)
+                )
+                : null,
+        };
+    }
+
+    private static string FormatSettings(PoolerSettings settings) =>
+        string.Join(
+            '\n',
+            settings.ServerTlsSslMode,
+            settings.ServerTlsSslNegotiation,
+            settings.TlsRecords,
+            settings.ServerTlsCaFile,
+            settings.ServerTlsCertFile,
+            settings.ServerTlsKeyFile,
+            settings.ServerTlsProtocols.Text,
+            settings.ServerTlsCiphers,
+            settings.ServerTls13Ciphers
+        );
+}

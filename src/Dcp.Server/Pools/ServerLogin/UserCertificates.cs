@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// One client certificate for each user that logs in to the database: server_tls_cert_file and server_tls_key_file with
+/// <c>%u</c> in them. A user's files are read when its first server is opened, and kept until the next reload or until
+/// they expire. Invalid files affect only that user, and are read again for its next server. Any thread.
+/// </summary>
+/// <param name="baseClient">The other TLS settings, for all users.</param>
+/// <param name="keyPath">Null if the certificate files also contain the keys.</param>
+internal sealed class UserCertificates(TlsClient baseClient, string certificatePath, string? keyPath)
+{
+    private readonly ConcurrentDictionary<string, TlsClient> _loaded = new(StringComparer.Ordinal);
+
+    /// <summary>The loaded certificate, if it is still valid; null if <see cref="Load"/> is needed.</summary>
+    internal TlsClient? Find(string user, DateTimeOffset now) =>
+        _loaded.TryGetValue(user, out var client)
+        && client.Validity is { } validity
+        && now >= validity.From
+        && now < validity.To
+            ? client
+            : null;
+
+    /// <summary>Reads the files. Blocks.</summary>
+    internal TlsLoadResult<TlsClient> Load(string user, DateTimeOffset now)
+    {
+        if (UserFile.Resolve(certificatePath, user) is not { } file)
+            return Invalid($"the user name is not valid in a file name: allowed characters are {UserFile.Allowed}");
+        var keyFile = keyPath is null ? null : UserFile.Resolve(keyPath, user);
+        if (KeyFile.CheckPermissions(keyFile ?? file) is { } problem)
+            return Invalid(problem);
+        var loaded = baseClient.WithCertificate(file, keyFile);
+        if (loaded.Value is not { Validity: { } validity } client)
+            return loaded;
+        if (now < validity.From)
+            return Invalid($"{file}: not valid before {Format(validity.From)}");
+        if (now >= validity.To)
+            return Invalid($"{file}: expired at {Format(validity.To)}");
+        _loaded[user] = client;
+        return loaded;
+    }
+
+    private static string Format(DateTimeOffset time) =>
+        time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private static TlsLoadResult<TlsClient> Invalid(string problem) => new(null, [problem]);
+}

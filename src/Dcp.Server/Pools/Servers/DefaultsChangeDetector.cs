@@ -1,0 +1,39 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Replaces a pool's servers on a host when a new one there has other defaults, as after ALTER DATABASE … SET.
+/// Otherwise a client would get the old and the new defaults in turn. Any thread.
+/// </summary>
+internal sealed class DefaultsChangeDetector
+{
+    /// <summary>Hosts with different defaults behind one address must not cause a reconnect with each login.</summary>
+    private static readonly TimeSpan s_minReconnectInterval = TimeSpan.FromSeconds(10);
+
+    private Login? _last;
+
+    /// <summary>Compares a server that has just logged in with the one before it.</summary>
+    internal void Check(ServerConnection server, TargetState target)
+    {
+        var (last, reactor, defaults) = (_last, server.Reactor, server.Defaults.Reported);
+        if (last is null || last.Target != target || server.Pool.Settings.PoolMode == PoolMode.Session)
+        {
+            _last = new Login(target, defaults, null);
+            return;
+        }
+
+        if (
+            last.Defaults.Matches(defaults)
+            || (last.ReplacedAt is { } replacedAt && reactor.Elapsed(replacedAt, reactor.Now) < s_minReconnectInterval)
+        )
+            return;
+
+        _last = new Login(target, defaults, reactor.Now);
+        server.Pool.DrainTarget(target, Pool.ConfigurationChanged, abort: false);
+        server.CloseReason = null;
+    }
+
+    private sealed record Login(TargetState Target, ParameterValues Defaults, long? ReplacedAt);
+}

@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Caches what dcp learned when a pool's servers have listed all their settings. Such a list is exact and expensive.
+/// These entries let cheaper probes take its place. An entry that is lost only costs another list. Any thread.
+/// </summary>
+internal sealed class SettingsProbeCache
+{
+    /// <summary>Maximum number of entries. When it is reached, all are forgotten.</summary>
+    private const int MaxEntries = 2000;
+
+    private readonly ConcurrentDictionary<(string Reason, string Hash), ParameterValues> _hashes = new();
+
+    /// <summary>The settings that loaded modules define, which a hash has to include.</summary>
+    internal string[] ModuleSettings { get; private set; } = [];
+
+    /// <summary>The findings of an <see cref="SessionAudit"/> that a clean session has too.</summary>
+    internal string[] BaselineFindings { get; set; } = [];
+
+    /// <summary>
+    /// A server with these parameters has told this hash before, so no setting has changed. The first list after each
+    /// cause shows the settings of the modules that it loads.
+    /// </summary>
+    internal bool IsUnchanged(StateCause? cause, string hash, ParameterValues parameters) =>
+        _hashes.TryGetValue((cause?.Reason ?? "", hash), out var existing) && existing.Matches(parameters);
+
+    internal void AddHash(StateCause? cause, string hash, ParameterValues parameters)
+    {
+        if (_hashes.Count >= MaxEntries)
+            _hashes.Clear();
+
+        _hashes[(cause?.Reason ?? "", hash)] = parameters;
+    }
+
+    internal void AddModuleSettings(IEnumerable<string> names)
+    {
+        string[] all = [.. ModuleSettings.Union(names, StringComparer.OrdinalIgnoreCase)];
+        if (all.Length != ModuleSettings.Length && all.Length <= MaxEntries)
+            ModuleSettings = all;
+    }
+}

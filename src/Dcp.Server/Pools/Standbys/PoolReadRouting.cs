@@ -1,0 +1,38 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Statistics about the reads of one pool's clients, and the number of servers on the primary that serve reads in place
+/// of a standby. Any thread.
+/// </summary>
+internal sealed class PoolReadRouting(Pool pool)
+{
+    private const int ReasonCount = (int)RouteReason.Write + 1;
+
+    /// <summary>Each reactor has its own part, so that no lock is needed.</summary>
+    private readonly long[] _counts = new long[ReasonCount * pool.Reactors.Count];
+
+    internal Pool Pool => pool;
+
+    /// <summary>Servers on the primary that serve reads because no standby can (reads_on_primary).</summary>
+    internal ConnectionLimit PrimaryReadLimit { get; } = new(0);
+
+    /// <summary>Counts a request. Called on the reactor with this index.</summary>
+    internal void Record(int reactor, RouteReason reason, int count = 1) =>
+        _counts[(reactor * ReasonCount) + (int)reason] += count;
+
+    internal long GetCount(RouteReason reason)
+    {
+        long sum = 0;
+        for (var i = (int)reason; i < _counts.Length; i += ReasonCount)
+            sum += Volatile.Read(ref _counts[i]);
+        return sum;
+    }
+
+    /// <summary>Acquires a slot for a read on the primary. False if the limit is reached.</summary>
+    internal bool TryAcquirePrimarySlot()
+    {
+        var size = pool.Size == 0 ? int.MaxValue : pool.Size;
+        var max = pool.Database.Config.Reads.MaxOnPrimary ?? Math.Max(1, size / 2);
+        return max > 0 && PrimaryReadLimit.TryAcquire(max);
+    }
+}

@@ -1,0 +1,146 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The standbys of a database that serve its reads. Each has its own database, with the name <c>app@10.0.0.12</c>, and
+/// its own pools: a client reads from one host, so that it never sees older data than before. Limits and information
+/// about hosts and catalog are those of the database itself. Any thread.
+/// </summary>
+internal sealed class ReadStandbys(PoolSet pools, Database parent)
+{
+    private readonly ConcurrentDictionary<TargetState, Database> _standbys = new();
+    private readonly ConcurrentDictionary<Pool, PoolReadRouting> _pools = new();
+
+    /// <summary>In ticks, or negative. Not nullable, because another reactor could see half of a change.</summary>
+    private long _followerAge = -1;
+
+    /// <summary>Statements that standbys have rejected.</summary>
+    internal RejectedReads RejectedReads { get; } = new();
+
+    /// <summary>
+    /// The age of what follower reads see. Null if it is unknown, or if the database has standbys.
+    /// </summary>
+    internal TimeSpan? FollowerAge =>
+        Volatile.Read(ref _followerAge) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
+
+    /// <summary>
+    /// Asks CockroachDB for the age of its follower reads, on a server that is in sync and the caller's.
+    /// </summary>
+    internal async Task RefreshFollowerAgeAsync(ServerConnection server)
+    {
+        var age = await FollowerReads.QueryAgeAsync(server);
+
+        // A server that is lost has not said that there are no follower reads.
+        if (server.IsUsable)
+            Volatile.Write(ref _followerAge, age?.Ticks ?? -1);
+    }
+
+    /// <summary>The statistics of all pools whose clients use standbys, in no order.</summary>
+    internal IEnumerable<PoolReadRouting> Pools => _pools.Values;
+
+    /// <summary>The databases of the standbys.</summary>
+    internal IEnumerable<Database> Databases => _standbys.Values;
+
+    /// <summary>Returns a database's standbys; created at the first use.</summary>
+    internal static ReadStandbys GetOrCreate(Database database, PoolSet pools)
+    {
+        if (database.ReadStandbys is { } existing)
+            return existing;
+        lock (database.Pools)
+            return database.ReadStandbys ??= new ReadStandbys(pools, database);
+    }
+
+    internal PoolReadRouting GetOrCreate(Pool pool)
+    {
+        if (_pools.TryGetValue(pool, out var existing))
+            return existing;
+        foreach (var (other, _) in _pools)
+        {
+            if (other.IsRemoved)
+                _pools.TryRemove(other, out _);
+        }
+
+        return _pools.GetOrAdd(pool, key => new PoolReadRouting(key));
+    }
+
+    /// <summary>
+    /// Returns a standby's pool for the clients of one of the database's pools. The client is counted there until
+    /// <see cref="Pool.OnClientLeft"/>.
+    /// </summary>
+    internal Pool Join(Pool pool, TargetState target)
+    {
+        var standby = GetOrCreateDatabase(target);
+        var user = pool.User.Name;
+        if (parent.FindCachedSecret(user) is { } secret)
+            standby.CacheSecret(user, secret);
+        var joined = pools.Join(standby, pool.User);
+        joined.RefreshCredentials(pool.Credentials.Keys);
+        return joined;
+    }
+
+    /// <summary>Applies the database's entry to its standbys, after a reload.</summary>
+    internal void Configure()
+    {
+        foreach (var (target, standby) in _standbys)
+        {
+            var before = standby.Config;
+            standby.Config = CreateConfig(target);
+            HostLimit.Assign(standby, parent.Host);
+            if (standby.Config.CanReuseServersOf(before))
+                continue;
+            foreach (var pool in standby.Pools.All)
+                pool.Reconnect();
+        }
+    }
+
+    private Database GetOrCreateDatabase(TargetState target)
+    {
+        if (_standbys.TryGetValue(target, out var existing))
+            return existing;
+        foreach (var (oldTarget, standby) in _standbys)
+        {
+            if (parent.Targets?.Members.Contains(oldTarget) != true && _standbys.TryRemove(oldTarget, out _))
+                pools.RemovePools(standby);
+        }
+
+        var config = CreateConfig(target);
+        return _standbys.GetOrAdd(target, key => new Database(config.Name, config, parent.ServerLimit)
+        {
+            Outage = new Outage(),
+            Parent = parent,
+            StandbyTarget = key,
+            Targets = parent.Targets,
+            Schema = parent.Schema,
+            StateCosts = parent.StateCosts,
+            ActivePools = parent.ActivePools,
+            ConnectRate = parent.ConnectRate,
+            Host = parent.Host,
+        });
+    }
+
+    private DatabaseConfig CreateConfig(TargetState target)
+    {
+        var entry = parent.Config;
+        return entry with
+        {
+            Name = $"{entry.Name}@{target.Name}",
+            // It has no guarantee under max_host_connections.
+            IsAuto = true,
+            DbNameAsWritten = entry.DbName,
+            ExplicitSessionAttrs = entry.Dialect.HasStandbys ? SessionAttrs.Standby : SessionAttrs.Any,
+            Reads = ReadsConfig.None,
+            // Its transactions are counted with those of the primary, so its size cannot be adjusted automatically.
+            Overrides = entry.Overrides.With("reads", s =>
+                s with
+                {
+                    LimitScope = LimitScope.Node,
+                    DefaultPoolSize = s.PoolSize,
+                    MinPoolSize = 0,
+                }
+            ),
+        };
+    }
+}

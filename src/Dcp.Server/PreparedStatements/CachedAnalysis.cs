@@ -1,0 +1,39 @@
+using System.Text;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.PreparedStatements;
+
+/// <summary>The analysis of a prepared text. They are read again only when the database's names have changed.</summary>
+/// <param name="parseRules">The client's rules when it prepared the text.</param>
+internal struct CachedAnalysis(LexerRules parseRules)
+{
+    private SchemaEffects? _schema;
+    private LexerRules _rules;
+    private SqlAnalysis _analysis;
+
+    /// <summary>The most recent analysis.</summary>
+    internal readonly SqlAnalysis Last => _analysis;
+
+    /// <param name="rules">The client's rules now. A server may have prepared the text by either.</param>
+    internal SqlAnalysis Get(ReadOnlySpan<byte> body, LexerRules rules, SchemaEffects schema)
+    {
+        if (!ReferenceEquals(schema, _schema) || rules != _rules)
+            Set(
+                SqlAnalysis.Analyze(
+                    body,
+                    DependsOn(body, rules ^ parseRules) ? rules | LexerRules.Uncertain : rules,
+                    schema
+                ),
+                rules,
+                schema
+            );
+
+        return _analysis;
+    }
+
+    internal void Set(in SqlAnalysis analysis, LexerRules rules, SchemaEffects schema) =>
+        (_analysis, _rules, _schema) = (analysis, rules, schema);
+
+    private static bool DependsOn(ReadOnlySpan<byte> body, LexerRules change) =>
+        (change & (LexerRules.BackslashEscapes | LexerRules.Uncertain)) != 0 || (change != 0 && !Ascii.IsValid(body));
+}

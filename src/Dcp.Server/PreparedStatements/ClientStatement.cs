@@ -1,0 +1,71 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.PreparedStatements;
+
+/// <summary>A client's name for a statement.</summary>
+internal sealed class ClientStatement(
+    ClientStatements owner,
+    byte[] name,
+    Statement statement,
+    LexerRules parseRules = default
+)
+{
+    private CachedAnalysis _analysis = new(parseRules);
+
+    internal ClientStatements Owner { get; } = owner;
+
+    /// <summary>The name as the client has sent it.</summary>
+    internal byte[] Name { get; } = name;
+
+    /// <summary>The statement on servers. It is replaced when another one fits the client's session better.</summary>
+    internal Statement Statement { get; set; } = statement;
+
+    /// <inheritdoc cref="CachedAnalysis.Get"/>
+    internal SqlAnalysis GetAnalysis(LexerRules rules, SchemaEffects schema) =>
+        _analysis.Get(Statement.Body, rules, schema);
+
+    /// <summary>Length of the text and the parameter types that the client sent, in bytes.</summary>
+    internal int Length { get; } = statement.Body.Length;
+
+    /// <summary>The <see cref="LogicalClock"/> before which a server's copy is too old.</summary>
+    internal long PreparedAt { get; set; }
+
+    /// <summary>The number of the request that prepared it; null if another process received that.</summary>
+    internal int? PreparedInRequest { get; init; }
+
+    /// <summary>A later request has tried to prepare the name again. It must fail again if it is retried.</summary>
+    internal bool IsDuplicated { get; set; }
+
+    internal ParseDependencies Dependencies { get; set; }
+
+    /// <summary>The settings that give the text its meaning; null if another process has prepared it.</summary>
+    internal ParseSettings? ParseSettings { get; set; }
+
+    /// <summary>The settings with which all clients run <see cref="Statement"/>.</summary>
+    internal ParseSettings? RunSettings { get; set; }
+
+    /// <summary>The <see cref="ResultShape"/> that the client has prepared.</summary>
+    internal long Shape { get; set; }
+
+    /// <inheritdoc cref="ServerStatement.ParameterTypes"/>
+    internal byte[] ParameterTypes { get; set; } = [];
+
+    /// <summary>The number of the request for which a copy with another shape was last parsed again.</summary>
+    internal int? RecheckedInRequest { get; set; }
+
+    /// <summary>
+    /// The body of a Parse that names the types of all parameters; null if they are unknown, or are named already.
+    /// </summary>
+    internal byte[]? BuildTypedBody()
+    {
+        var types = Statement.Body.AsSpan().IndexOf((byte)0) + 1;
+        return ParameterTypes.Length == 0 || Statement.Body.AsSpan(types).SequenceEqual(ParameterTypes)
+            ? null
+            : [.. Statement.Body.AsSpan(0, types), .. ParameterTypes];
+    }
+
+    /// <summary>
+    /// DEALLOCATE ALL or DISCARD ALL has removed the statement. It does not come back if later requests are skipped.
+    /// </summary>
+    internal bool IsDeallocated { get; set; }
+}

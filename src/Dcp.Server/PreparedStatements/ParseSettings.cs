@@ -1,0 +1,105 @@
+using System.Text;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.PreparedStatements;
+
+/// <summary>
+/// The values of the settings with which PostgreSQL parses a text. A set of these settings is a mask with one bit for
+/// each. Immutable.
+/// </summary>
+internal sealed class ParseSettings
+{
+    private static readonly string[] s_names =
+    [
+        SettingNames.SearchPath,
+        SettingNames.Encoding,
+        .. SettingNames.RoleSettings,
+        .. SettingNames.NullSettings,
+        .. SettingNames.LiteralSettings,
+    ];
+
+    private static readonly uint s_searchPathMask = GetMask(SettingNames.SearchPath);
+    private static readonly uint s_userMask = GetMask(SettingNames.RoleSettings);
+    private static readonly uint s_encodingMask = GetMask(SettingNames.Encoding);
+    private static readonly uint s_nullsMask = GetMask(SettingNames.NullSettings);
+    private static readonly uint s_literalsMask = GetMask(SettingNames.LiteralSettings);
+
+    /// <summary>PostgreSQL applies these once. It applies the others at each analysis of the statement.</summary>
+    private static readonly uint s_lexicalMask = GetMask(
+        SettingNames.Encoding,
+        SettingNames.StandardStrings,
+        "backslash_quote"
+    );
+
+    /// <summary>Null for a setting that has the database's default.</summary>
+    private readonly string?[] _values;
+
+    private ParseSettings(string?[] values) => _values = values;
+
+    internal static ParseSettings Defaults { get; } = new(new string?[s_names.Length]);
+
+    /// <summary>The settings that matter for a text with this dependency.</summary>
+    internal static uint GetMask(ParseDependencies dependencies) =>
+        ((dependencies & ParseDependencies.Encoding) != 0 ? s_encodingMask : 0)
+        | ((dependencies & ParseDependencies.Nulls) != 0 ? s_nullsMask : 0)
+        | ((dependencies & ParseDependencies.Literals) != 0 ? s_literalsMask : 0);
+
+    /// <summary>The settings of a session. Returns this object if they are the same, which needs no memory.</summary>
+    internal ParseSettings Refresh<TSession>(TSession session, Func<TSession, string, string?> getValue)
+    {
+        string?[]? values = null;
+        for (var i = 0; i < s_names.Length; i++)
+        {
+            if (getValue(session, s_names[i]) is var value && value != _values[i])
+                (values ??= [.. _values])[i] = value;
+        }
+
+        return values is null ? this : new ParseSettings(values);
+    }
+
+    /// <summary>The settings with another value.</summary>
+    internal uint GetDifferenceMask(ParseSettings other)
+    {
+        var mask = 0U;
+        for (var i = 0; i < s_names.Length && !ReferenceEquals(this, other); i++)
+            mask |= _values[i] == other._values[i] ? 0 : 1U << i;
+        return mask;
+    }
+
+    /// <summary>
+    /// The settings that hold for a statement after it has run with <paramref name="current"/>. PostgreSQL analyzes it
+    /// again if search_path has changed.
+    /// </summary>
+    internal ParseSettings AfterRunWith(ParseSettings current) =>
+        (GetDifferenceMask(current) & s_searchPathMask) == 0
+            ? this
+            : new ParseSettings([.. _values.Select((value, i) => Has(s_lexicalMask, i) ? value : current._values[i])]);
+
+    /// <summary>The settings that decide which objects a text names.</summary>
+    internal uint NameLookupMask =>
+        // The default search_path usually contains "$user".
+        _values[0]?.Contains("$user", StringComparison.Ordinal) == false
+            ? s_searchPathMask
+            : s_searchPathMask | s_userMask;
+
+    internal IEnumerable<(string Name, string? Value)> GetItems(uint mask) =>
+        Enumerable.Range(0, s_names.Length).Where(i => Has(mask, i)).Select(i => (s_names[i], _values[i]));
+
+    /// <summary>A text that is equal if the values of these settings are; null if all have their defaults.</summary>
+    internal string? GetKey(uint mask)
+    {
+        StringBuilder? key = null;
+        for (var i = 0; i < s_names.Length; i++)
+        {
+            if (Has(mask, i) && _values[i] is { } value)
+                (key ??= new StringBuilder()).Append($"{i}:{value.Length}:{value}");
+        }
+
+        return key?.ToString();
+    }
+
+    private static bool Has(uint mask, int index) => (mask & (1U << index)) != 0;
+
+    private static uint GetMask(params string[] names) =>
+        names.Aggregate(0U, (mask, name) => Array.IndexOf(s_names, name) is >= 0 and var i ? mask | 1U << i : mask);
+}

@@ -1,0 +1,64 @@
+using System.Buffers.Binary;
+
+namespace Dcp.Server.PreparedStatements;
+
+/// <summary>
+/// A number for the columns and parameters of a statement, from their names and types. A driver asks for them once and
+/// reads all results accordingly, so no server may answer with others.
+/// </summary>
+internal static class ResultShape
+{
+    /// <summary>The statement has not been described.</summary>
+    internal const long Unknown = 0;
+
+    /// <summary>The statement has no result.</summary>
+    internal const long NoResult = 1;
+
+    /// <summary>The description is too long to be read, so it cannot be compared.</summary>
+    internal const long TooLong = 2;
+
+    private const int BytesAfterName = 18;
+
+    /// <summary>A client that knows the first shape can use a statement with the second.</summary>
+    internal static bool Matches(long known, long other) =>
+        known == other || known is Unknown or TooLong || other == TooLong;
+
+    /// <param name="parameters">The body of ParameterDescription, as on the wire.</param>
+    internal static long FromParameters(ReadOnlySpan<byte> parameters) =>
+        parameters.IsEmpty ? TooLong : Add(NoResult, parameters);
+
+    /// <param name="shape">The number for the parameters.</param>
+    /// <param name="columns">The body of RowDescription. The columns' tables are ignored.</param>
+    internal static long WithColumns(long shape, ReadOnlySpan<byte> columns)
+    {
+        if (shape == TooLong || columns.Length < sizeof(short))
+            return TooLong;
+        var rest = columns[sizeof(short)..];
+        while (!rest.IsEmpty)
+        {
+            var name = rest.IndexOf((byte)0) + 1;
+            if (name == 0 || rest.Length < name + BytesAfterName)
+                return TooLong;
+            var type = BinaryPrimitives.ReadInt32BigEndian(rest[(name + 6)..]);
+            var modifier = BinaryPrimitives.ReadInt32BigEndian(rest[(name + 12)..]);
+            shape = Mix(Mix(Add(shape, rest[..name]), type), modifier);
+            rest = rest[(name + BytesAfterName)..];
+        }
+
+        return shape;
+    }
+
+    private static long Add(long shape, ReadOnlySpan<byte> bytes)
+    {
+        foreach (var part in bytes)
+            shape = Mix(shape, part);
+        return shape;
+    }
+
+    /// <summary>FNV-1a. Never returns <see cref="Unknown"/>.</summary>
+    private static long Mix(long shape, int value)
+    {
+        var mixed = unchecked((long)(((ulong)shape ^ (uint)value) * 1099511628211UL));
+        return mixed == Unknown ? NoResult : mixed;
+    }
+}

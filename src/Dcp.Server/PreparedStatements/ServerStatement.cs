@@ -1,0 +1,21 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.PreparedStatements;
+
+/// <summary>A server's copy of a statement. Its meaning was fixed when the server parsed it.</summary>
+internal sealed class ServerStatement(Statement statement, long parsedAt, long epoch)
+{
+    internal Statement Statement => statement;
+
+    /// <summary>The <see cref="LogicalClock"/> of its Parse.</summary>
+    internal long ParsedAt => parsedAt;
+
+    /// <summary>The <see cref="ResultShape"/> that the server has described.</summary>
+    internal long Shape { get; set; }
+
+    /// <summary>The body of the server's ParameterDescription, as on the wire; empty if it is unknown.</summary>
+    internal byte[] ParameterTypes { get; set; } = [];
+
+    /// <summary>The copy is in doubt once its server's <see cref="ServerStatements"/> has another epoch.</summary>
+    internal long Epoch => epoch;
+}

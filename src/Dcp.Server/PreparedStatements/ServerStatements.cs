@@ -1,0 +1,144 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Dcp.Server.PreparedStatements;
+
+/// <summary>
+/// The prepared statements of a server in order of use, and the owner of its unnamed statement. Like
+/// <see cref="ClientStatements"/>, this type is ahead of the server. For the server's reactor; <see cref="Count"/> for
+/// any thread.
+/// </summary>
+internal sealed class ServerStatements
+{
+    private const long None = 0,
+        Unknown = -1;
+
+    private readonly Dictionary<Statement, LinkedListNode<ServerStatement>> _nodes = [];
+
+    /// <summary>Copies in doubt come first. The server may not have them, so they are closed and never used.</summary>
+    private readonly LinkedList<ServerStatement> _lru = new();
+    private long _epoch;
+    private long _unnamedOwnerId;
+    private long _unnamedVersion;
+
+    internal int Count => _nodes.Count;
+
+    /// <summary>The server certainly has no unnamed statement.</summary>
+    internal bool HasNoUnnamed => _unnamedOwnerId == None;
+
+    /// <summary>True if the server has the statement, which then counts as used.</summary>
+    internal bool TryTouch(Statement statement)
+    {
+        if (!_nodes.TryGetValue(statement, out var node) || IsInvalidated(node.Value))
+            return false;
+        if (node.Next is null)
+            return true;
+        _lru.Remove(node);
+        _lru.AddLast(node);
+        return true;
+    }
+
+    internal bool Has(Statement statement) => Find(statement) is not null;
+
+    /// <summary>The server's copy; null unless it certainly has one.</summary>
+    internal ServerStatement? Find(Statement statement) =>
+        _nodes.TryGetValue(statement, out var node) && !IsInvalidated(node.Value) ? node.Value : null;
+
+    /// <summary>The clients' statement that the server parsed first; null if it has none.</summary>
+    internal Statement? Oldest =>
+        _lru.Where(copy => copy.ParsedAt > 0 && !IsInvalidated(copy)).MinBy(copy => copy.ParsedAt)?.Statement;
+
+    /// <summary>Records a Parse. The caller has closed the statements of <see cref="TryEvict"/> before it.</summary>
+    internal ServerStatement Add(Statement statement, long parsedAt = 0)
+    {
+        Remove(statement);
+        return (_nodes[statement] = _lru.AddLast(new ServerStatement(statement, parsedAt, _epoch))).Value;
+    }
+
+    /// <summary>The <see cref="ResultShape"/> of the present unnamed statement.</summary>
+    internal long UnnamedShape { get; set; }
+
+    internal void Remove(Statement statement)
+    {
+        if (_nodes.Remove(statement, out var node))
+            _lru.Remove(node);
+    }
+
+    /// <summary>
+    /// Removes a statement that is in doubt, or the least recently used one if there are at least
+    /// <paramref name="limit"/>.
+    /// </summary>
+    internal bool TryEvict(int limit, [NotNullWhen(true)] out Statement? evicted)
+    {
+        evicted = _lru.First?.Value is { } first && (IsInvalidated(first) || Count >= limit) ? first.Statement : null;
+        if (evicted is not null)
+            Remove(evicted);
+        return evicted is not null;
+    }
+
+    /// <summary>Records that a Close was skipped.</summary>
+    /// <param name="copy">The copy that the server has kept; null if it is not needed any more.</param>
+    internal void Restore(Statement statement, ServerStatement? copy)
+    {
+        if (_nodes.ContainsKey(statement))
+            return;
+        if (copy is null || IsInvalidated(copy))
+            Invalidate(statement);
+        else
+            _nodes[statement] = _lru.AddLast(copy);
+    }
+
+    /// <summary>Records that any statement may be gone. Each is prepared again when it is needed.</summary>
+    internal void Invalidate() => _epoch++;
+
+    /// <summary>Records that this statement may be gone.</summary>
+    internal void Invalidate(Statement statement)
+    {
+        Remove(statement);
+        _nodes[statement] = _lru.AddFirst(new ServerStatement(statement, 0, Unknown));
+    }
+
+    /// <summary>Removes all statements after DEALLOCATE ALL or DISCARD ALL.</summary>
+    internal void Clear()
+    {
+        _nodes.Clear();
+        _lru.Clear();
+        _epoch++;
+    }
+
+    internal bool HasUnnamedFor(ClientStatements client) =>
+        client.UnnamedVersion != 0 && IsUnnamed(client, client.UnnamedVersion);
+
+    internal void SetUnnamed(ClientStatements client)
+    {
+        _unnamedOwnerId = client.Id;
+        _unnamedVersion = client.UnnamedVersion;
+        UnnamedShape = ResultShape.Unknown;
+    }
+
+    internal void ClearUnnamed() => _unnamedOwnerId = None;
+
+    /// <summary>Records that a client whose statements are not tracked may have prepared an unnamed one.</summary>
+    internal void InvalidateUnnamed() => _unnamedOwnerId = Unknown;
+
+    /// <summary>
+    /// Records that the Parse of an unnamed statement has failed or was skipped. The server may now have the old one or
+    /// none.
+    /// </summary>
+    internal void InvalidateUnnamed(ClientStatements client, long version)
+    {
+        if (IsUnnamed(client, version))
+            _unnamedOwnerId = Unknown;
+    }
+
+    /// <summary>Records that the removal of the unnamed statement has failed or was skipped.</summary>
+    internal void OnUnnamedCloseFailed()
+    {
+        if (HasNoUnnamed)
+            _unnamedOwnerId = Unknown;
+    }
+
+    private bool IsInvalidated(ServerStatement copy) => copy.Epoch != _epoch;
+
+    private bool IsUnnamed(ClientStatements client, long version) =>
+        _unnamedOwnerId == client.Id && _unnamedVersion == version;
+}

@@ -1,0 +1,95 @@
+using Dcp.Net;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.QueryStats;
+
+/// <summary>
+/// The statements of one reactor that took most time in the last hour, by database, user and fingerprint. Memory is
+/// bounded, whatever clients send: if there are too many fingerprints, the cheapest ones are evicted, and are counted
+/// together. On that reactor.
+/// </summary>
+internal sealed class QueryStatsTable
+{
+    /// <summary>Limit of fingerprints.</summary>
+    internal const int MaxEntries = 500;
+
+    /// <summary>Fingerprints that are evicted at a time, so that they are seldom compared.</summary>
+    private const int EvictionBatchSize = MaxEntries / 4;
+
+    private static readonly TimeSpan s_window = TimeSpan.FromHours(1);
+
+    private readonly Reactor _reactor;
+    private readonly long _ticksPerBucket;
+    private readonly HashSet<QueryStatsEntry> _entries = new(QueryStatsKey.Comparer);
+    private readonly HashSet<QueryStatsEntry>.AlternateLookup<QueryStatsKey> _byKey;
+    private readonly QueryStatsEntry _others = new(new StatementOwner("", ""), StoredFingerprint.Others);
+    private readonly RecentSqlCache _recent = new();
+    private readonly byte[] _fingerprintBuffer = new byte[QueryFingerprint.MaxLength];
+
+    internal QueryStatsTable(Reactor reactor)
+    {
+        _reactor = reactor;
+        _ticksPerBucket = reactor.ToTicks(s_window) / QueryStatsEntry.BucketCount;
+        _byKey = _entries.GetAlternateLookup<QueryStatsKey>();
+    }
+
+    private long CurrentBucket => _reactor.Now / _ticksPerBucket;
+
+    /// <summary>The statement with this text, of which only the beginning may have arrived.</summary>
+    internal QueryStatsEntry GetOrAdd(StatementOwner owner, ReadOnlySpan<byte> sql)
+    {
+        if (_recent.Find(owner, sql) is { } recent)
+            return recent;
+        var fingerprint = QueryFingerprint.WritePrefix(sql, _fingerprintBuffer);
+        QueryStatsKey key = new(owner, fingerprint, StoredFingerprint.ComputeHash(fingerprint));
+        if (!_byKey.TryGetValue(key, out var entry))
+            entry = Add(key.Create());
+        if (!entry.Fingerprint.MayHavePassword)
+            _recent.Add(sql, entry);
+        return entry;
+    }
+
+    /// <summary>The statement with this fingerprint.</summary>
+    internal QueryStatsEntry GetOrAdd(StatementOwner owner, StoredFingerprint fingerprint) =>
+        _byKey.TryGetValue(new QueryStatsKey(owner, fingerprint.Bytes, fingerprint.Hash), out var entry)
+            ? entry
+            : Add(new QueryStatsEntry(owner, fingerprint));
+
+    /// <summary>Counts calls that are over.</summary>
+    internal void Add(QueryStatsEntry entry, in CallStats stats) =>
+        (entry.IsListed ? entry : GetOrAdd(entry.Owner, entry.Fingerprint)).Add(CurrentBucket, stats);
+
+    /// <summary>The sums of the last hour. Statements that are not listed come last, without an owner.</summary>
+    internal List<(StatementOwner? Owner, StoredFingerprint Fingerprint, CallStats Stats)> GetSnapshot()
+    {
+        var bucket = CurrentBucket;
+        return
+        [
+            .. from entry in _entries
+            let sum = entry.Sum(bucket)
+            where sum != default
+            select ((StatementOwner?)entry.Owner, entry.Fingerprint, sum),
+            (null, StoredFingerprint.Others, _others.Sum(bucket)),
+        ];
+    }
+
+    private QueryStatsEntry Add(QueryStatsEntry entry)
+    {
+        if (_entries.Count == MaxEntries)
+            EvictCheapest();
+        _entries.Add(entry);
+        return entry;
+    }
+
+    private void EvictCheapest()
+    {
+        var bucket = CurrentBucket;
+        foreach (
+            var evicted in _entries.OrderBy(entry => entry.Sum(bucket).TotalTime).Take(EvictionBatchSize).ToArray()
+        )
+        {
+            _entries.Remove(evicted);
+            evicted.MergeInto(_others);
+        }
+    }
+}

@@ -1,0 +1,219 @@
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The clients that a request is about to end or cancel by their process ids (pg_terminate_backend, pg_cancel_backend).
+/// The database knows a client only by its server, so dcp puts the server's process id in the request, and no other
+/// client gets that server until the request is answered. A client without a server is given one for this time: the
+/// database decides who may end whom, and if it ends that server, dcp ends the client.
+/// </summary>
+internal sealed class BackendPidRewriter : IAsyncDisposable
+{
+    /// <summary>Time to wait for a free server. The client that asks may have the only one.</summary>
+    private static readonly TimeSpan s_acquireTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Limit of checks of a server that is being reset, and the pause between them.</summary>
+    private const int MaxPolls = 200;
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Limit of statements that are remembered for one client.</summary>
+    private const int MaxPrepared = 100;
+
+    private readonly ClientSession _session;
+    private readonly List<(ClientSession Client, ServerConnection Server, bool IsBorrowed)> _reserved = [];
+    private bool _mustCloseUnnamed;
+
+    private BackendPidRewriter(ClientSession session) => _session = session;
+
+    /// <summary>The next request may name clients.</summary>
+    /// <param name="signalingStatements">Names of the client's statements that name clients; null if there are
+    /// none.</param>
+    /// <param name="body">Empty if it has not arrived whole.</param>
+    internal static bool IsNeeded(
+        ServerConnection server,
+        FrontendCode type,
+        ReadOnlySpan<byte> body,
+        bool signalsBackend,
+        ref HashSet<byte[]>? signalingStatements
+    )
+    {
+        if (type == FrontendCode.Bind)
+            return signalingStatements is not null
+                && StatementHeader.TryRead(type, body, out var bound)
+                && signalingStatements.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(bound.Name);
+        if (type is not (FrontendCode.Query or FrontendCode.Parse))
+            return false;
+        var mayContainPids = signalsBackend && server.Dialect.CanSignalBackends;
+        if (type == FrontendCode.Parse && (mayContainPids || signalingStatements is not null))
+            TrackStatement(body, mayContainPids, ref signalingStatements);
+        return mayContainPids;
+    }
+
+    /// <summary>
+    /// Replaces the process ids of clients in the next request with those of their servers, and holds these
+    /// servers. Dispose of the result when the request is answered.
+    /// </summary>
+    internal static async Task<BackendPidRewriter> BeginAsync(ClientSession session)
+    {
+        BackendPidRewriter rewriter = new(session);
+        var ids = ClientPidScanner.Scan(session.Connection.Input);
+        var isChanged = false;
+        foreach (var id in ids.Pids)
+        {
+            if (
+                session.Host.CancelKeys.Find(id) is not { } client
+                || await rewriter.ReserveServerAsync(client) is not { ProcessId: var server }
+            )
+                continue;
+            ids.Replace(id, server);
+            isChanged = true;
+        }
+
+        if (!isChanged)
+            return rewriter;
+        rewriter._mustCloseUnnamed = ids.IsInUnnamedStatement;
+        session.Connection.Consume(ids.Messages.Length);
+        session.Connection.PrependInput(ids.Messages);
+        return rewriter;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var (client, server, isBorrowed) in _reserved)
+        {
+            if (isBorrowed)
+            {
+                await ReturnBorrowedAsync(client, server);
+                continue;
+            }
+
+            // The caller may tell the client at once, so it has to be ended by then.
+            TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            server.Reactor.Post(() =>
+                _ = client.Host.Log.WatchAsync(ReleaseAsync(client, server, released), client.LogName)
+            );
+            await released.Task;
+        }
+
+        if (!_mustCloseUnnamed || _session.Lease.Server is not { CanRunQuery: true } ownServer)
+            return;
+        StatementAliases.SendClose(ownServer, []);
+        await ServerQuery.SyncAsync(ownServer);
+        ownServer.Statements.ClearUnnamed();
+        _session.Statements?.ClientStatements.ClearUnnamed();
+    }
+
+    private static void TrackStatement(
+        ReadOnlySpan<byte> parse,
+        bool mayContainPids,
+        ref HashSet<byte[]>? signalingStatements
+    )
+    {
+        if (!StatementHeader.TryRead(FrontendCode.Parse, parse, out var head))
+            return;
+        if (mayContainPids && signalingStatements is not { Count: >= MaxPrepared })
+            (signalingStatements ??= new(StatementName.Comparer)).Add(head.Name.ToArray());
+        else if (!mayContainPids)
+            signalingStatements?.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(head.Name);
+    }
+
+    /// <summary>Holds the client's server, so that no other client gets it. Null if there is none.</summary>
+    private async Task<ServerConnection?> ReserveServerAsync(ClientSession client)
+    {
+        if (ReferenceEquals(client, _session))
+            return _session.Lease.Server;
+        TaskCompletionSource<ServerConnection?> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        client.Reactor.Post(() =>
+        {
+            var current = client.Lease.Server is { Connection.IsAlive: true } server ? server : null;
+            if (current is not null)
+                current.PendingCancels++;
+            completion.SetResult(current);
+        });
+        var reserved = await completion.Task;
+        if (reserved is not null)
+            _reserved.Add((client, reserved, false));
+        else if (await BorrowServerAsync(client) is { } borrowed)
+            _reserved.Add((client, reserved = borrowed, true));
+        return reserved;
+    }
+
+    /// <summary>Takes a server of the client's pool, on the reactor of the client that asks.</summary>
+    private async Task<ServerConnection?> BorrowServerAsync(ClientSession client)
+    {
+        if (client.Pool is not { } pool)
+            return null;
+        Signal signal = new(_session.Reactor);
+        Waiter waiter = new(signal);
+        using Deadline deadline = new(signal, s_acquireTimeout);
+        var server = pool.Rent(waiter);
+        while (server is null && waiter.Failure is null && !deadline.IsExpired)
+        {
+            await signal.WaitAsync();
+            server = waiter.Server;
+            waiter.Server = null;
+        }
+
+        if (server is null)
+            pool.AbandonWait(waiter);
+        return server;
+    }
+
+    /// <summary>
+    /// Returns the server. If the request has ended it, the client is ended too. The server handles a signal before the
+    /// next query, so that query tells.
+    /// </summary>
+    private static async Task ReturnBorrowedAsync(ClientSession client, ServerConnection server)
+    {
+        var isTerminated = await IsTerminatedAsync(server);
+        if (isTerminated)
+            client.Stop(StopRequest.Terminated);
+        if (server.IsUsable)
+            server.Pool.Return(server);
+        else
+            server.Pool.Discard(server, isTerminated ? StopRequest.Terminated.Reason : "server not in sync");
+    }
+
+    /// <summary>
+    /// Releases a server that its client had when the request named it. If the client still has it, it learns of the
+    /// end by itself. On the server's reactor.
+    /// </summary>
+    private static async Task ReleaseAsync(ClientSession client, ServerConnection server, TaskCompletionSource released)
+    {
+        try
+        {
+            // The server may still be being reset after this client.
+            Signal signal = new(server.Reactor);
+            for (var i = 0; i < MaxPolls && IsBeingReturned(client, server); i++)
+            {
+                using Deadline pause = new(signal, s_pollInterval);
+                await signal.WaitAsync();
+            }
+
+            if (!ReferenceEquals(client.Lease.Server, server) && await IsTerminatedAsync(server))
+                client.Stop(StopRequest.Terminated);
+        }
+        finally
+        {
+            server.Pool.OnCancelCompleted(server);
+            released.SetResult();
+        }
+    }
+
+    private static bool IsBeingReturned(ClientSession client, ServerConnection server) =>
+        !ReferenceEquals(client.Lease.Server, server)
+        && server.State is ServerState.Active or ServerState.Tested
+        && server.Connection!.IsAlive;
+
+    private static async Task<bool> IsTerminatedAsync(ServerConnection server)
+    {
+        if (server.IsUsable)
+            await ServerQuery.RunAsync(server, "");
+        var isTimedOut = server is { Replies.IsBusy: true, Connection: { IsAlive: true, Input.IsEmpty: true } };
+        return !server.IsUsable && !isTimedOut;
+    }
+}

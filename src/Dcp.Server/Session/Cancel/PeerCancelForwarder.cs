@@ -1,0 +1,69 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Passes cancel requests on to the peer whose client they are meant for ([peers]). A request is passed on at most
+/// three times, so that peers with contradicting configurations cannot send it in circles. Any thread.
+/// </summary>
+internal sealed class PeerCancelForwarder
+{
+    private readonly ConcurrentDictionary<int, int> _inFlight = new();
+
+    /// <summary>
+    /// Limits of simultaneous requests to each peer. A reload that changes the limit creates new entries.
+    /// </summary>
+    private readonly ConcurrentDictionary<(int Peer, int Size), SemaphoreSlim> _slots = new();
+
+    /// <summary>The number of requests that are being passed on to a peer.</summary>
+    internal int GetInFlightCount(int peer) => _inFlight.GetValueOrDefault(peer);
+
+    /// <summary>The peer that the request belongs to; null if that is this process or unknown.</summary>
+    internal static PeerConfig? Find(SessionHost host, StartupPacket packet)
+    {
+        var peer = host.CancelKeys.GetPeerId(packet.ProcessId);
+        return peer == 0 || peer == host.Settings.PeerId ? null : host.Registry.Config.Peers.GetValueOrDefault(peer);
+    }
+
+    /// <summary>
+    /// Passes the request on. True if the peer has confirmed it. On the reactor of the client that asked.
+    /// </summary>
+    internal async Task<bool> ForwardAsync(ClientSession session, PeerConfig peer, StartupPacket packet)
+    {
+        var secret = packet.CancelKey.ToArray();
+        if ((secret[CancelKeys.HopCountOffset] & CancelKeys.MaxHops) == 0)
+            return false;
+        secret[CancelKeys.HopCountOffset]--;
+        var size = peer.PoolSize ?? session.Host.Settings.DefaultPoolSize;
+        var slots = size > 0 ? _slots.GetOrAdd((peer.Id, size), static key => new SemaphoreSlim(key.Size)) : null;
+        if (slots is not null)
+            await slots.WaitAsync();
+        _inFlight.AddOrUpdate(peer.Id, 1, (_, count) => count + 1);
+        try
+        {
+            return await SendAsync(session, peer, packet.ProcessId, secret);
+        }
+        finally
+        {
+            _inFlight.AddOrUpdate(peer.Id, 0, (_, count) => count - 1);
+            slots?.Release();
+        }
+    }
+
+    private static async Task<bool> SendAsync(ClientSession session, PeerConfig peer, int processId, byte[] secret)
+    {
+        var settings = session.Host.Settings;
+        var limit = settings.CancelWaitTimeout > TimeSpan.Zero ? settings.CancelWaitTimeout : settings.ConnectTimeout;
+        foreach (var endPoint in await session.Host.Pools.Resolver.ResolveAsync(peer.Target))
+        {
+            var result = await session.Reactor.ConnectAsync(endPoint, SocketOptions.From(settings), limit);
+            if (result.Connection is { } connection)
+                return await CancelRequest.SendAsync(connection, processId, secret, limit);
+        }
+
+        return false;
+    }
+}

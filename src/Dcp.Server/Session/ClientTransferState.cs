@@ -1,0 +1,155 @@
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Session;
+
+/// <summary>A client that another process accepted, as described to the process that takes it over.</summary>
+internal sealed record ClientTransferState
+{
+    /// <summary>Its address, which a load balancer may have sent; null: that of the socket's peer.</summary>
+    internal IPEndPoint? Address { get; init; }
+
+    /// <inheritdoc cref="ClientIdentity.CertificateName"/>
+    internal string? CertificateName { get; init; }
+
+    /// <inheritdoc cref="ClientIdentity.Principal"/>
+    internal string? Principal { get; init; }
+
+    internal required string Database { get; init; }
+
+    internal required string User { get; init; }
+
+    internal required IReadOnlyList<KeyValuePair<string, string>> StartupParameters { get; init; }
+
+    internal required ParameterValues Parameters { get; init; }
+
+    /// <summary>
+    /// The names of the parameters that the client has chosen; null if the other process does not tell.
+    /// </summary>
+    internal IReadOnlyList<string>? OverrideNames { get; init; }
+
+    /// <summary>The custom settings that the client has used.</summary>
+    internal IReadOnlyList<string> CustomSettings { get; init; } = [];
+
+    /// <summary>The parameters at the end of the login.</summary>
+    internal required ParameterValues LoginParameters { get; init; }
+
+    /// <summary>The statements that the client has prepared by SQL.</summary>
+    internal required IReadOnlyList<SqlPreparedStatement> SqlPrepared { get; init; }
+
+    internal required ulong CancelKey { get; init; }
+
+    /// <summary>The part of the cancel key after the first eight bytes.</summary>
+    internal byte[] CancelTail { get; init; } = [];
+
+    internal required TimeSpan Age { get; init; }
+
+    /// <summary>The user's secret from auth_query or an outside service; null if auth_file has it.</summary>
+    internal string? Secret { get; init; }
+
+    internal ScramKeys? Keys { get; init; }
+
+    /// <summary>
+    /// The client's named prepared statements: the name, the part of Parse's body after it, and the search_path.
+    /// </summary>
+    internal required IReadOnlyList<(byte[] Name, byte[] Body, string? Scope)> Statements { get; init; }
+
+    /// <summary>The unnamed statement, or null.</summary>
+    internal byte[]? UnnamedStatement { get; init; }
+
+    /// <summary>
+    /// Some parameters are not included. Those that <see cref="StartupParameters"/> does not set have the database's
+    /// values.
+    /// </summary>
+    internal bool HasPartialParameters { get; init; }
+
+    /// <summary>
+    /// Creates a session that continues where the client was. If its database no longer exists, the client gets an
+    /// error instead. On the connection's reactor.
+    /// </summary>
+    /// <param name="serverDescriptor">The socket of the client's server; null if it has none.</param>
+    /// <param name="createServer">Makes a server of that socket.</param>
+    internal void Restore(
+        SessionHost host,
+        Connection connection,
+        int? serverDescriptor,
+        Func<ClientSession, ServerConnection?> createServer
+    )
+    {
+        if (host.Registry.Find(Database) is not { } database)
+        {
+            if (serverDescriptor is { } unused)
+                DescriptorChannel.Close(unused);
+            BackendMessages.WriteErrorResponse(
+                connection,
+                ErrorFields.Fatal(SqlState.InvalidCatalogName, $"no such database: {Database}")
+            );
+            connection.Close();
+            return;
+        }
+
+        if (Secret is not null)
+            database.CacheSecret(User, UserSecret.Parse(Secret));
+        // The other process had reached the database.
+        database.Outage.OnReachable(host.Pools, database);
+        if (Address is not null && !Address.Equals(connection.RemoteEndPoint))
+            connection.SetProxiedClient(Address);
+        var session = host.Adopt(connection, Age);
+        session.Identity = new ClientIdentity
+        {
+            Database = Database,
+            User = User,
+            StartupParameters = StartupParameters,
+            Keys = Keys,
+            CertificateName = CertificateName,
+            Principal = Principal,
+            Tls = TlsNames.Describe(connection),
+        };
+        session.SqlPrepared = SqlPreparedStatements.From(SqlPrepared);
+        PoolAssigner.Assign(session, database);
+        RestoreSettings(session);
+        session.Waiter.IsInLogin = false;
+        // An accepted client stays connected, whatever the limits are here.
+        _ = ClientSlot.TryAcquire(session, database.ClientLimit, session.Settings!, isExempt: true);
+        host.CancelKeys.Restore(session, CancelKey, CancelTail);
+        RestoreStatements(session);
+        session.ReadRouter = ReadRouter.Create(session, isNew: false);
+        session.Resume(serverDescriptor is null ? null : createServer(session), HasPartialParameters);
+    }
+
+    private void RestoreSettings(ClientSession session)
+    {
+        var requested = ParameterValues.From(StartupParameters);
+        session.Overrides = Parameters.Where(name =>
+            OverrideNames?.Contains(name) ?? (requested[name] is not null || LoginParameters[name] != Parameters[name])
+        );
+        session.Reported = Parameters.Where(name => !SettingNames.IsUnlisted(name));
+        session.LoginValues = new LoginValues(
+            session.Pool!.ConnectQueryParameters.WithAll(requested),
+            LoginParameters,
+            null
+        );
+        session.RoleChosenAt = session.Overrides.HasRole ? LogicalClock.Next() : 0;
+        SessionStateTracker.RegisterInitialSettings(session);
+        foreach (var name in CustomSettings)
+            session.RecordSettingUse(name);
+    }
+
+    private void RestoreStatements(ClientSession session)
+    {
+        if (session.TrackedStatements is not { } statements)
+            return;
+        foreach (var (name, body, scope) in Statements)
+            statements.ClientStatements.Add(
+                new ClientStatement(statements.ClientStatements, name, session.Host.Statements.Intern(body, scope))
+            );
+        if (UnnamedStatement is not null)
+            statements.ClientStatements.SetUnnamed(UnnamedStatement);
+    }
+}

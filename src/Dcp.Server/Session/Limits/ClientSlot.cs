@@ -1,0 +1,53 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A client's slot under max_db_client_connections and max_user_client_connections, held until it disconnects.
+/// </summary>
+internal sealed class ClientSlot
+{
+    private readonly ConnectionLimit _databaseLimit;
+    private readonly ConnectionLimit _userLimit;
+
+    private ClientSlot(ConnectionLimit database, ConnectionLimit user)
+    {
+        _databaseLimit = database;
+        _userLimit = user;
+    }
+
+    /// <summary>
+    /// Reserves a slot for a client that has logged in. False if none was free: the session then ends.
+    /// </summary>
+    /// <param name="isExempt">Administrators count, but are accepted whatever the limits are.</param>
+    internal static bool TryAcquire(
+        ClientSession session,
+        ConnectionLimit database,
+        PoolerSettings limits,
+        bool isExempt
+    )
+    {
+        var user = session.Host.Registry.GetClientLimit(session.UserName);
+        if (!database.TryAcquire(isExempt ? 0 : limits.MaxDbClientConnections))
+            return Reject(session, "max_db_client_connections");
+        if (!user.TryAcquire(isExempt ? 0 : limits.MaxUserClientConnections))
+        {
+            database.Release();
+            return Reject(session, "max_user_client_connections");
+        }
+
+        session.Slot = new ClientSlot(database, user);
+        return true;
+    }
+
+    internal void Release()
+    {
+        _userLimit.Release();
+        _databaseLimit.Release();
+    }
+
+    private static bool Reject(ClientSession session, string limit) =>
+        session.Fail(SqlState.TooManyConnections, $"client connections exceeded ({limit})");
+}

@@ -1,0 +1,94 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The activities of a client that may have a time limit.</summary>
+internal enum Activity : byte
+{
+    /// <summary>Nothing that is limited.</summary>
+    None,
+
+    /// <summary>The login, up to the first ReadyForQuery.</summary>
+    Login,
+
+    /// <summary>A wait for a server. During the login, its limit applies too.</summary>
+    Queue,
+
+    /// <summary>A query that the server has not answered.</summary>
+    Query,
+
+    /// <summary>A pause within a transaction.</summary>
+    InTransaction,
+
+    /// <summary>A pause between transactions, with or without a server.</summary>
+    Idle,
+}
+
+/// <summary>
+/// The time limits of clients. Settings are read when the heartbeat asks, so a changed one also applies to activities
+/// that have already begun, from their beginning.
+/// </summary>
+internal static class ClientTimeouts
+{
+    /// <summary>The reason to end the session, because its activity takes too long; null if it does not.</summary>
+    internal static StopRequest? FindExpired(ClientSession session, long now)
+    {
+        var globalSettings = session.Host.Settings;
+        var settings = session.Settings ?? globalSettings;
+        var since = session.ActiveSince;
+        switch (session.Activity)
+        {
+            case Activity.Login:
+                return HasExpired(globalSettings.ClientLoginTimeout, session.ConnectedAt)
+                    ? StopRequest.LoginTimeout
+                    : null;
+            case Activity.Queue:
+                if (session.Waiter.IsInLogin && HasExpired(globalSettings.ClientLoginTimeout, session.ConnectedAt))
+                    return StopRequest.LoginTimeout;
+                if (session.Waiter.IsInLogin && GetErrorForPsql(session) is { } error)
+                    return StopRequest.FromError(error);
+                var (timeout, stop) = GetQueueTimeout(settings);
+                return HasExpired(timeout, since) ? stop : null;
+            case Activity.Query:
+                return HasExpired(settings.QueryTimeout, since) ? StopRequest.QueryTimeout : null;
+            case Activity.InTransaction:
+                return HasExpired(settings.IdleTransactionTimeout, since) ? StopRequest.IdleTransactionTimeout : null;
+            case Activity.Idle:
+                if (HasExpired(settings.ClientIdleTimeout, since))
+                    return StopRequest.IdleTimeout;
+                var isPinned = session is { State: ClientState.Active, StateTracker.IsPinned: true };
+                return isPinned && HasExpired(globalSettings.PinnedIdleTimeout, since)
+                    ? StopRequest.PinnedIdleTimeout
+                    : null;
+            default:
+                return null;
+        }
+
+        bool HasExpired(TimeSpan timeout, long from) =>
+            timeout > TimeSpan.Zero && session.Reactor.Elapsed(from, now) >= timeout;
+    }
+
+    /// <summary>query_wait_timeout, or query_timeout if that is shorter.</summary>
+    internal static (TimeSpan Timeout, StopRequest Stop) GetQueueTimeout(PoolerSettings settings) =>
+        settings.QueryTimeout > TimeSpan.Zero
+        && (settings.QueryWaitTimeout == TimeSpan.Zero || settings.QueryTimeout < settings.QueryWaitTimeout)
+            ? (settings.QueryTimeout, StopRequest.QueryTimeoutInQueue)
+            : (settings.QueryWaitTimeout, StopRequest.QueryWaitTimeout);
+
+    /// <summary>
+    /// Applications wait for a database that has not let dcp in yet, because it may be starting or full for a moment. A
+    /// person who tries a new configuration with psql needs the reason instead.
+    /// </summary>
+    private static PoolError? GetErrorForPsql(ClientSession session)
+    {
+        if (
+            session.Pool is not { } pool
+            || !session.Identity.StartupParameters.Contains(new("application_name", "psql"))
+        )
+            return null;
+        if (pool.Database.Outage.HostErrorsIfNeverReached is { } hosts)
+            return Outage.CreateError(pool.Database.Name, hosts);
+        return pool is { LoginParameters.Count: 0, LoginFailure: { IsTransient: true } failure } ? failure : null;
+    }
+}

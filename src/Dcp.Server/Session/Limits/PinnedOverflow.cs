@@ -1,0 +1,139 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Keeps pinned clients from starving a pool. While other clients wait, the pool may open one server beyond its size
+/// for each pinned one. Operators choose pool sizes to fit the database's connection limits, so dcp asks the database
+/// first, and uses only the first half of each limit. On the first reactor.
+/// </summary>
+internal sealed class PinnedOverflow(SessionHost host)
+{
+    /// <summary>The number of connections that can be opened before half of any limit is used.</summary>
+    private const string HeadroomQuery = """
+        SET search_path = pg_catalog, pg_temp;
+        WITH sessions AS (SELECT datname, usename FROM pg_stat_activity WHERE datid IS NOT NULL AND pid <> pg_backend_pid())
+        SELECT min(allowed / 2 - used) FROM (VALUES
+            (current_setting('max_connections')::int, (SELECT count(*) FROM sessions)),
+            ((SELECT rolconnlimit FROM pg_roles WHERE rolname = session_user),
+                (SELECT count(*) FROM sessions WHERE usename = session_user)),
+            ((SELECT datconnlimit FROM pg_database WHERE datname = current_database()),
+                (SELECT count(*) FROM sessions WHERE datname = current_database()))
+        ) limits(allowed, used) WHERE allowed >= 0
+        """;
+
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(10);
+
+    private readonly Reactor _reactor = host.Reactors[0];
+
+    /// <summary>The pools that were refused, with the time of their next query.</summary>
+    private readonly Dictionary<Pool, long> _retryAt = [];
+
+    /// <summary>
+    /// The leases at the last check, in pools that may need overflow. A pin counts only at the second check, because a
+    /// shorter one, such as a lock around two transactions, is ordinary use of the pool.
+    /// </summary>
+    private HashSet<(ServerConnection Server, long RequestedAt)> _leases = [];
+    private Task _adjustTask = Task.CompletedTask;
+
+    /// <summary>Called a few times a second.</summary>
+    internal void OnHeartbeat()
+    {
+        if (!_adjustTask.IsCompleted || host.IsSuspended)
+            return;
+        List<Pool>? busy = null;
+        var pools = host.Pools.All;
+        for (var i = 0; i < pools.Count; i++)
+        {
+            if ((IsEnabled(pools[i]) && pools[i].HasWaiters) || pools[i].Constraints.Overflow > 0)
+                (busy ??= []).Add(pools[i]);
+        }
+
+        if (busy is not null || _leases.Count + _retryAt.Count > 0)
+            _adjustTask = host.Log.WatchAsync(AdjustAsync(busy ?? []), "pinned_overflow");
+    }
+
+    private static bool IsEnabled(Pool pool) =>
+        pool.Settings is { PinnedOverflow: true, PoolMode: not PoolMode.Session, PoolSize: > 0 };
+
+    private static ServerConnection? GetPinnedServer(ClientSession session) =>
+        session is { StateTracker.IsPinned: true, Lease.Server: { Kind: ServerKind.Shared } server } ? server : null;
+
+    private async Task AdjustAsync(List<Pool> pools)
+    {
+        foreach (var pool in _retryAt.Keys.Except(pools).Where(pool => _reactor.Now >= _retryAt[pool]).ToArray())
+            _retryAt.Remove(pool);
+
+        var previousLeases = _leases;
+        _leases = [.. pools.SelectMany(pool => pool.Snapshot().Servers).Select(server => (server, server.RequestedAt))];
+        var held = _leases.Intersect(previousLeases).Select(lease => lease.Server).ToHashSet();
+        // A pool that is only busy does not pay for a check of every session.
+        if (held.Count > 0)
+            held.IntersectWith((await host.CollectAsync(GetPinnedServer)).OfType<ServerConnection>());
+
+        // One at a time, so that each pool's query counts the connections of those before it.
+        var pinned = held.ToLookup(server => server.Pool);
+        foreach (var pool in pools)
+            await AdjustAsync(pool, IsEnabled(pool) ? pinned[pool].Count() : 0);
+    }
+
+    private async Task AdjustAsync(Pool pool, int pinned)
+    {
+        // Permission for servers that were not opened lapses, because the database may have filled up since.
+        var (before, open) = (pool.Constraints.Overflow, pool.WithLock(static state => state.Servers.Count()));
+        var overflow = Math.Clamp(open - pool.Size, 0, Math.Min(before, pinned));
+        if (pinned > overflow && open >= pool.Size + overflow && pool.HasWaiters)
+            overflow += await RequestAsync(pool, pinned - overflow, isFirst: before == 0);
+        if (overflow == before)
+            return;
+        pool.Constraints.Overflow = overflow;
+        pool.OnHeartbeat();
+    }
+
+    /// <summary>Returns how many of the wanted servers the database has room for.</summary>
+    private async Task<int> RequestAsync(Pool pool, int requested, bool isFirst)
+    {
+        var wasDenied = _retryAt.TryGetValue(pool, out var retryAt);
+        if (wasDenied && _reactor.Now < retryAt)
+            return 0;
+        var (headroom, denialReason) = await QueryHeadroomAsync(pool);
+        if (headroom > 0)
+        {
+            _retryAt.Remove(pool);
+            if (isFirst)
+                Log(pool, "opening server connections beyond the pool size");
+            return Math.Min(requested, headroom);
+        }
+
+        _retryAt[pool] = _reactor.Now + _reactor.ToTicks(s_retryDelay);
+        if (!wasDenied)
+            Log(pool, $"cannot open more server connections: {denialReason}");
+        return 0;
+    }
+
+    private void Log(Pool pool, string action) =>
+        host.Log.Warn(
+            Printable.Sanitize($"{pool.Name()}: pinned clients keep others waiting, {action} (pinned_overflow)")
+        );
+
+    /// <summary>The result of <see cref="HeadroomQuery"/>, and the reason in case it is not positive.</summary>
+    private static async Task<(int Headroom, string? DenialReason)> QueryHeadroomAsync(Pool pool)
+    {
+        var (target, servers) = SideConnection.ChooseHost(pool);
+        if (servers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } other)
+            return (0, $"this is not supported on {other.Dialect.Name}");
+        var (session, connectError) = await SideConnection.OpenAsync(pool, target);
+        if (session is null)
+            return (0, connectError);
+        using (session)
+        {
+            var (rows, failure) = await session.QueryAsync(HeadroomQuery);
+            return failure is null && rows is [[var text]] && int.TryParse(text, out var headroom)
+                ? (headroom, "half of the database's connections are in use")
+                : (0, failure is null ? "unexpected response" : SideConnection.Describe(failure));
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using Dcp.Server.Config;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The limited time of a client that waits for a server.</summary>
+internal static class QueueTimeouts
+{
+    private const string AdvisoryLockHint =
+        "Increase the pool size, or give the clients that use the lock their own entry in [databases].";
+
+    /// <summary>Begins the time.</summary>
+    internal static void Begin(ClientSession session)
+    {
+        session.BeginActivity(Activity.Queue);
+        if (session.Waiter.Application is null)
+            RegisterApplication(session);
+        if (session.Waiter.MayHaveShortTimeout)
+            Check(session);
+    }
+
+    /// <summary>Applies queue_timeout, and sets a timer if a limit ends before the next heartbeat.</summary>
+    internal static void Check(ClientSession session)
+    {
+        if (session.Settings is not { } settings)
+            return;
+        var waited = session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now);
+        var (waiter, disconnectTimeout, rejectTimeout) = (
+            session.Waiter,
+            ClientTimeouts.GetQueueTimeout(settings).Timeout,
+            settings.QueueTimeout
+        );
+        waiter.MayHaveShortTimeout = EndsBeforeHeartbeat(disconnectTimeout) || EndsBeforeHeartbeat(rejectTimeout);
+        if (rejectTimeout > TimeSpan.Zero && waited >= rejectTimeout && !waiter.IsInLogin)
+        {
+            waiter.IsOverdue = true;
+            session.Signal.Set();
+        }
+
+        var remaining =
+            (
+                rejectTimeout > waited && (rejectTimeout < disconnectTimeout || disconnectTimeout == TimeSpan.Zero)
+                    ? rejectTimeout
+                    : disconnectTimeout
+            ) - waited;
+        if (EndsBeforeHeartbeat(remaining) && waiter.Timer is not { IsPending: true })
+            ScheduleCheck(session, remaining);
+    }
+
+    /// <summary>Tells the pool the client's application, as it was at the login.</summary>
+    private static void RegisterApplication(ClientSession session)
+    {
+        var name = session
+            .Identity.StartupParameters.FirstOrDefault(item =>
+                StartupParameters.IsSameName(item.Key, "application_name")
+            )
+            .Value
+            ?? "";
+        // With its port in the name, each connection would count as an application.
+        if (
+            session.Host.Settings.ApplicationNameAddHost
+            && name.LastIndexOf(" - ", StringComparison.Ordinal) is > 0 and var end
+        )
+            name = name[..end];
+        var isBackground = session.Settings?.QualityOfService == QualityOfService.Background;
+        session.ServerPool.WithLock(state => state.Overload.SetApplication(session.Waiter, name, isBackground));
+    }
+
+    private static bool EndsBeforeHeartbeat(TimeSpan time) =>
+        time > TimeSpan.Zero && time <= SessionSet.HeartbeatInterval;
+
+    /// <summary>
+    /// Sets the timer. It is not cancelled when the wait ends, but serves the next ones. So a client with many short
+    /// waits needs few timers.
+    /// </summary>
+    private static void ScheduleCheck(ClientSession session, TimeSpan time) =>
+        session.Waiter.Timer = session.Reactor.Schedule(time, () =>
+        {
+            if (session.Activity == Activity.Queue)
+                SessionHeartbeat.Run(session);
+        });
+
+    /// <summary>
+    /// Adds the explanation to the error at its end, if there is one: clients that wait for an advisory lock have
+    /// filled the pool, which is also logged, or the database refuses dcp's logins.
+    /// </summary>
+    internal static StopRequest AddErrorDetail(ClientSession session, StopRequest stop)
+    {
+        if (session.Pool is not { } pool)
+            return stop;
+        if (AdvisoryLocks.Describe(pool) is not { } detail)
+            return session.ServerPool.LoginFailure is { } failure
+                ? stop.WithDetail($"The pooler's last login to the database failed: {failure.Message}")
+                : stop;
+        session.Host.Log.Warn($"{session.LogName} no server connection became available: {detail}");
+        return stop with
+        {
+            Error = ErrorFields.Create("FATAL", stop.Error!.SqlState, stop.Reason, detail, AdvisoryLockHint),
+        };
+    }
+}

@@ -1,0 +1,23 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Applies a changed configuration to connected clients, as PgBouncer does. On the session's reactor.
+/// </summary>
+internal static class SessionReconfiguration
+{
+    internal static void Apply(ClientSession session)
+    {
+        if (session.Pool is not { } pool)
+            return;
+        var entry = pool.Database.Config;
+        session.Assignment = session.Assignment with
+        {
+            Settings = session.Host.Registry.Config.GetSettings(entry, session.UserName),
+        };
+        StatementTimer.Configure(session);
+        if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
+            session.ReadRouter ??= ReadRouter.Create(session, isNew: false);
+    }
+}

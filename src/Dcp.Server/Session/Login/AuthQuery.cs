@@ -1,0 +1,214 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Looks up a user that auth_file does not have: runs auth_query on a server of auth_user. It runs at each login,
+/// because passwords change. The latest secret is also used to open the user's own servers.
+/// </summary>
+internal static class AuthQuery
+{
+    /// <summary>
+    /// The secret of the client's user; null if the session has ended. The user is unknown, without a query, if no
+    /// auth_user is configured or the client's database does not exist.
+    /// </summary>
+    internal static async Task<UserSecret?> RunAsync(ClientSession session)
+    {
+        var registry = session.Host.Registry;
+        // Only looked up, not created, so that a client that has not logged in uses no memory.
+        var entry = registry.Config.FindDatabase(session.DatabaseName);
+        if (entry is null && session.DatabaseName != DcpConfig.ConsoleDatabase)
+            return UserSecret.UnknownUser;
+        if (GetAuthUser(session, entry) is not { } authUser)
+        {
+            session.Host.Log.NoSuchUser(session.LogName, session.UserName);
+            return UserSecret.UnknownUser;
+        }
+
+        if (FindAuthDatabase(session, entry) is not { } authDatabase)
+            return null;
+        // An administrator has to be able to log in, as only RESUME ends the pause.
+        if (
+            (authDatabase.IsPaused || session.Host.Pools.IsAllPaused)
+            && session.Host.AdminReserve.FindSecret(session) is { } known
+        )
+            return known;
+        var query = entry?.AuthQuery ?? registry.Settings.AuthQuery;
+        var result = await QueryPoolAsync(
+            session,
+            session.Host.Pools.Join(authDatabase, registry.GetAccount(authUser)),
+            query
+        );
+        if (result is null || session.TryFinish())
+            return null;
+        if (result.Name is null)
+        {
+            session.Host.Log.NoSuchUser(session.LogName, session.UserName);
+            return UserSecret.UnknownUser;
+        }
+
+        if (result.Secret.Kind != SecretKind.NoPassword)
+            session.Host.LastSecretWasScram = result.Secret.Kind == SecretKind.Scram;
+        session.Identity = session.Identity with { User = result.Name, Password = result.Secret };
+        return result.Secret;
+    }
+
+    /// <summary>
+    /// Most users have SCRAM secrets. With auth_type = md5 the login method depends on the user's secret, so an unknown
+    /// user is asked for the same as most others.
+    /// </summary>
+    internal static bool IsScramExpected(ClientSession session)
+    {
+        var config = session.Host.Registry.Config;
+        return GetAuthUser(session, config.FindDatabase(session.DatabaseName)) is null
+            ? config.Secrets.IsMostlyScram
+            : session.Host.LastSecretWasScram;
+    }
+
+    /// <summary>The user that runs auth_query; null if there is none.</summary>
+    private static string? GetAuthUser(ClientSession session, DatabaseConfig? entry) =>
+        (entry?.AuthUser ?? session.Host.Settings.AuthUser) is { Length: > 0 } user ? user : null;
+
+    /// <summary>
+    /// Runs auth_query. Meanwhile the client counts as one of the pool's, so that the pool is not removed.
+    /// </summary>
+    private static async Task<AuthQueryResult?> QueryPoolAsync(ClientSession session, Pool pool, string query)
+    {
+        try
+        {
+            // The query changes nothing, so it can run again on another server if one is lost.
+            for (var lostCount = 0; ; )
+            {
+                var (server, isDatabaseMissing) = await AcquireServerAsync(session, pool);
+                // A client that has not logged in must not learn which databases exist. In a missing database, every
+                // user is unknown.
+                if (server is null)
+                    return isDatabaseMissing ? new AuthQueryResult() : null;
+                if (
+                    await QueryServerAsync(session, server, query, canRetry: ++lostCount < Lease.MaxLostServers) is
+                    { } result
+                )
+                    return result;
+                if (session.CloseReason is not null)
+                    return null;
+            }
+        }
+        finally
+        {
+            pool.OnClientLeft();
+            session.Host.Pools.RemoveIfUnused(pool.Database);
+        }
+    }
+
+    private static Database? FindAuthDatabase(ClientSession session, DatabaseConfig? entry)
+    {
+        var registry = session.Host.Registry;
+        var name = entry?.AuthDbName ?? registry.Settings.AuthDbName ?? session.DatabaseName;
+        if (name == DcpConfig.ConsoleDatabase)
+        {
+            session.Host.Log.ClientProblem(
+                session.LogName,
+                $"cannot use the reserved \"{name}\" database as an auth_dbname"
+            );
+            session.Fail(SqlState.ConfigurationFileError, ConfigError);
+            return null;
+        }
+
+        if (registry.Find(name) is not { } found)
+        {
+            session.Host.Log.ClientProblem(session.LogName, $"authentication database \"{name}\" is not configured.");
+            session.Fail(SqlState.ConfigurationFileError, ConfigError);
+            return null;
+        }
+
+        if (!found.IsDisabled)
+            return found;
+        session.Fail(SqlState.ObjectNotInPrerequisiteState, $"authentication database \"{name}\" is disabled");
+        return null;
+    }
+
+    /// <summary>
+    /// Takes a server for the query. Null if the database does not exist, or if the session has ended.
+    /// </summary>
+    private static async Task<(ServerConnection? Server, bool IsNowhere)> AcquireServerAsync(
+        ClientSession session,
+        Pool pool
+    )
+    {
+        var waiter = session.Waiter;
+        var server = pool.Rent(waiter);
+        while (server is null)
+        {
+            if (!await session.WaitForEventAsync())
+            {
+                pool.AbandonWait(waiter);
+                return default;
+            }
+
+            if (waiter.Failure is { } failure)
+            {
+                waiter.Failure = null;
+                session.Host.Log.ClientProblem(session.LogName, $"cannot run auth_query: {failure.Message}");
+                if (failure.SqlState == SqlState.InvalidCatalogName)
+                    return (null, IsNowhere: true);
+                // The client has not logged in yet, so the error says nothing about the database or its host.
+                session.Fail(SqlState.CannotConnectNow, "authentication is temporarily unavailable");
+                return default;
+            }
+
+            server = waiter.Server;
+            waiter.Server = null;
+        }
+
+        server.LinkedClientId = session.Id;
+        server.HasServed = true;
+        return (server, false);
+    }
+
+    /// <summary>
+    /// Runs auth_query on this server, and gives it back. Null if there is no response. Then the session has ended,
+    /// unless the server was lost and the query <paramref name="canRetry"/>.
+    /// </summary>
+    private static async Task<AuthQueryResult?> QueryServerAsync(
+        ClientSession session,
+        ServerConnection server,
+        string query,
+        bool canRetry
+    )
+    {
+        // The previous client must not influence who may log in, for example by its search_path.
+        var error =
+            server.Overrides.Matches(server.ConnectQueryParameters) && server.DirtyState == DirtyState.None
+                ? null
+                : await ServerReset.RunAsync(server);
+        var reply = error is null
+            ? await ServerQuery.QueryAsync(server, query, session.UserName, session.Host.Settings.ClientLoginTimeout)
+            : new ServerQueryResult { Error = error };
+        error = reply.Error;
+        var result = AuthQueryResult.Parse(reply);
+        server.LinkedClientId = 0;
+        if (server.Connection!.IsAlive)
+            session.Host.Pools.FailedLogins.RecordAuthQuery(server.Pool, error?.Message ?? result.Problem);
+        if (error is null && result.Problem is null && server.IsUsable)
+        {
+            server.Pool.Return(server);
+            return result;
+        }
+
+        canRetry &= !server.Connection!.IsAlive;
+        if (error is not null)
+            session.Host.Log.ClientProblem(server.LogName, $"error in auth_query: {error.Severity} {error.Message}");
+        server.Pool.Discard(
+            server,
+            error is not null ? "error response from auth_query" : result.Problem ?? "server not in sync"
+        );
+        if (!canRetry)
+            session.Fail(SqlState.ConfigurationFileError, ConfigError);
+        return null;
+    }
+
+    private const string ConfigError = "bouncer config error";
+}

@@ -1,0 +1,126 @@
+using Dcp.Server.Config;
+using Dcp.Server.Config.Hba;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The stage in which a client proves its identity. A user that does not exist is asked for a password like any other,
+/// and gets the same error as for a wrong password. Only clients that have passed learn that a database does not exist.
+/// </summary>
+internal static class AuthenticationStage
+{
+    /// <summary>
+    /// Runs the stage. True if the client now has a pool or the console; false if the session has ended.
+    /// </summary>
+    internal static async Task<bool> RunAsync(ClientSession session)
+    {
+        var host = session.Host;
+        host.Log.ClientLogin(
+            session.LogName,
+            session.DatabaseName,
+            session.UserName,
+            session.Identity.Tls is { Length: > 0 } tls ? tls : "no",
+            session.Identity.Replication.Parameter
+        );
+        var isConsole = session.DatabaseName == DcpConfig.ConsoleDatabase;
+        var isFull = host.ClientCount > host.Settings.MaxClientConn;
+        if (isFull && !(isConsole && ConsoleAccess.IsAdmin(session)))
+            return session.Fail(SqlState.TooManyConnections, "no more connections allowed (max_client_conn)");
+        var isAuthenticated =
+            (isConsole && ConsoleAccess.IsProcessOwner(session)) || host.Settings.AuthType == AuthType.Any;
+        if (!isAuthenticated && !await (isFull ? AuthenticateReservedAsync(session) : AuthenticateAsync(session)))
+            return false;
+        if (!isConsole)
+            return TryJoinPool(session);
+        if (ConsoleAccess.IsAdmin(session) || ConsoleAccess.IsStatsUser(session))
+        {
+            host.AdminReserve.CacheSecret(session);
+            session.Identity = session.Identity with { IsConsole = true };
+            return ConsoleAccess.TryEnter(session);
+        }
+
+        return session.Fail(SqlState.InvalidAuthorization, "not allowed");
+    }
+
+    /// <summary>Authenticates a client that logs in as an administrator while all slots are taken.</summary>
+    private static async Task<bool> AuthenticateReservedAsync(ClientSession session)
+    {
+        session.Host.AdminReserve.BeginLogin(session);
+        try
+        {
+            return await AuthenticateAsync(session);
+        }
+        finally
+        {
+            session.Host.AdminReserve.EndLogin(session);
+        }
+    }
+
+    /// <summary>Authenticates the client. False if it has failed and the session has ended.</summary>
+    private static async Task<bool> AuthenticateAsync(ClientSession session)
+    {
+        if (LoginRule.Find(session) is not { } rule)
+            return session.Fail(SqlState.InvalidAuthorization, "no authentication method is found");
+        switch (rule.Method)
+        {
+            case HbaMethod.Reject:
+                return session.Fail(SqlState.InvalidAuthorization, "login rejected");
+            case HbaMethod.Ldap or HbaMethod.Pam:
+                return await ExternalLogin.RunAsync(session, rule);
+            case HbaMethod.Gss:
+                return await KerberosLogin.RunAsync(session, rule);
+        }
+
+        if (await GetSecretAsync(session) is not { } secret)
+            return false;
+        return rule.Method switch
+        {
+            HbaMethod.Cert => CertOrPeerLogin.CheckCertificate(session, secret, rule.Map),
+            HbaMethod.Peer => await CertOrPeerLogin.CheckPeerAsync(session, secret, rule),
+            _ => await PasswordLogin.RunAsync(session, rule.Method, secret),
+        };
+    }
+
+    /// <summary>The secret of the client's user; null if the session has ended.</summary>
+    private static async ValueTask<UserSecret?> GetSecretAsync(ClientSession session) =>
+        session.Host.Registry.Config.Secrets.Find(session.UserName) is { } secret
+            ? PoolCredentials.ToUserSecret(secret)
+            : await AuthQuery.RunAsync(session);
+
+    /// <summary>
+    /// Finds the client's pool. False if the client may not use the database, and has received the reason.
+    /// </summary>
+    private static bool TryJoinPool(ClientSession session)
+    {
+        var registry = session.Host.Registry;
+        if (session.Identity.IsWrongAddress)
+            return session.Fail(
+                SqlState.InvalidCatalogName,
+                $"no such database at this address: {session.DatabaseName}"
+            );
+        if (registry.Find(session.DatabaseName) is not { } database)
+            return session.Fail(SqlState.InvalidCatalogName, $"no such database: {session.DatabaseName}");
+        if (database.IsDisabled)
+            return session.Fail(SqlState.ObjectNotInPrerequisiteState, $"database \"{database.Name}\" is disabled");
+        var entry = database.Config;
+        if (entry.User is null && registry.Settings.AuthType == AuthType.Any)
+            return session.Fail(
+                SqlState.InvalidAuthorization,
+                $"auth_type=any requires a forced user, but database \"{database.Name}\" has none"
+            );
+        if (!SignedIdentity.Check(session, entry))
+            return false;
+        var limits = registry.Config.GetSettings(entry, session.UserName);
+        if (!ClientSlot.TryAcquire(session, database.ClientLimit, limits, isExempt: false))
+            return false;
+        var isOther = session.Identity.Password is { } password && database.CacheSecret(session.UserName, password);
+        PoolAssigner.Assign(session, database);
+        // This may be a new user of the same name, who must not get the old user's servers.
+        if (isOther && entry.User is null)
+            session.Pool!.CloseAll("the user's password has changed");
+        return true;
+    }
+}

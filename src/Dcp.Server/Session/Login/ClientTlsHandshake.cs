@@ -1,0 +1,37 @@
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The TLS handshake with a client.</summary>
+internal static class ClientTlsHandshake
+{
+    /// <summary>Runs the handshake. False if it failed and the session has ended.</summary>
+    /// <param name="isDirect">The client began with the handshake, without a request for encryption. It must then name
+    /// PostgreSQL's protocol (ALPN).</param>
+    internal static async Task<bool> RunAsync(ClientSession session, TlsServer server, bool isDirect)
+    {
+        var plain = session.Connection;
+        if (!isDirect)
+        {
+            plain.Write("S"u8);
+            plain.Flush();
+        }
+
+        var result = await TlsConnection.AcceptAsync(plain, server, session.Host.Settings.ClientLoginTimeout);
+        if (result.Connection is not { } encrypted)
+        {
+            session.Finish($"TLS handshake failed: {result.Error}");
+            return false;
+        }
+
+        session.Connection = encrypted;
+        session.Identity = session.Identity with { Tls = TlsNames.Describe(encrypted) };
+        encrypted.Owner = session.Signal;
+        if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
+            return true;
+        session.Finish("received direct TLS connection request without ALPN protocol negotiation extension");
+        return false;
+    }
+}

@@ -1,0 +1,228 @@
+using System.Formats.Asn1;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A connection to a directory server, with the parts of LDAP version 3 (RFC 4511) that a login needs, one request at a
+/// time. Does not block. One thread at a time.
+/// </summary>
+internal sealed class LdapConnection : IAsyncDisposable
+{
+    private const int MaxMessageLength = 1 << 20;
+
+    /// <summary>Limit of entries in a search result. A second one is already an error.</summary>
+    private const int MaxEntries = 2;
+
+    private static readonly Asn1Tag s_bind = new(TagClass.Application, 0);
+    private static readonly Asn1Tag s_bindResponse = new(TagClass.Application, 1);
+    private static readonly Asn1Tag s_search = new(TagClass.Application, 3);
+    private static readonly Asn1Tag s_entry = new(TagClass.Application, 4);
+    private static readonly Asn1Tag s_searchDone = new(TagClass.Application, 5);
+    private static readonly Asn1Tag s_reference = new(TagClass.Application, 19);
+    private static readonly Asn1Tag s_extended = new(TagClass.Application, 23);
+    private static readonly Asn1Tag s_extendedResponse = new(TagClass.Application, 24);
+
+    private readonly TcpClient _socket;
+    private Stream _stream;
+    private int _lastId;
+
+    private LdapConnection(TcpClient socket)
+    {
+        _socket = socket;
+        _stream = socket.GetStream();
+    }
+
+    /// <summary>Connects, with encryption if the options ask for it.</summary>
+    /// <exception cref="IOException">The server is unreachable or TLS failed. For the same reasons,
+    /// <see cref="SocketException"/> and
+    /// <see cref="System.Security.Authentication.AuthenticationException"/>.</exception>
+    internal static async Task<LdapConnection> OpenAsync(
+        LdapOptions options,
+        string server,
+        CancellationToken cancellation
+    )
+    {
+        TcpClient socket = new();
+        try
+        {
+            var addresses = IPAddress.TryParse(server, out var address)
+                ? [address]
+                : await NameLookup.GetAddressesAsync(server).WaitAsync(cancellation);
+            await socket.ConnectAsync(addresses, options.Port, cancellation);
+            LdapConnection connection = new(socket);
+            if (options.StartTls)
+                await connection.StartTlsAsync(cancellation);
+            if (options.StartTls || options.UsesLdaps)
+                await connection.EncryptAsync(server, cancellation);
+            return connection;
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Checks a name and a password.</summary>
+    internal async Task<LdapResult> BindAsync(string name, string password, CancellationToken cancellation)
+    {
+        await SendAsync(
+            writer =>
+            {
+                using (writer.PushSequence(s_bind))
+                {
+                    writer.WriteInteger(3);
+                    writer.WriteOctetString(Encoding.UTF8.GetBytes(name));
+                    writer.WriteOctetString(Encoding.UTF8.GetBytes(password), new Asn1Tag(TagClass.ContextSpecific, 0));
+                }
+            },
+            cancellation
+        );
+        return ReadResult(await ReceiveAsync(cancellation), s_bindResponse);
+    }
+
+    /// <summary>The names of entries that match a filter, at most two. Null if the filter is invalid.</summary>
+    /// <exception cref="IOException">The server rejected the search.</exception>
+    internal async Task<List<string>?> SearchAsync(LdapOptions options, string filter, CancellationToken cancellation)
+    {
+        var isFilterValid = false;
+        var request = EncodeMessage(writer =>
+        {
+            using (writer.PushSequence(s_search))
+            {
+                writer.WriteOctetString(Encoding.UTF8.GetBytes(options.BaseDn!));
+                writer.WriteEncodedValue([0x0A, 1, (byte)options.Scope]);
+                writer.WriteEncodedValue([0x0A, 1, 0]);
+                writer.WriteInteger(MaxEntries);
+                writer.WriteInteger(0);
+                writer.WriteBoolean(false);
+                isFilterValid = LdapFilter.TryWrite(filter, writer);
+                using (writer.PushSequence())
+                    writer.WriteOctetString("1.1"u8);
+            }
+        });
+        if (!isFilterValid)
+            return null;
+        await _stream.WriteAsync(request, cancellation);
+        List<string> names = [];
+        while (true)
+        {
+            var response = await ReceiveAsync(cancellation);
+            var tag = response.PeekTag();
+            if (tag.HasSameClassAndValue(s_reference))
+            {
+                response.ReadEncodedValue();
+            }
+            else if (tag.HasSameClassAndValue(s_entry))
+            {
+                names.Add(Encoding.UTF8.GetString(response.ReadSequence(s_entry).ReadOctetString()));
+                if (names.Count > MaxEntries)
+                    throw new IOException("the directory server returned more entries than requested");
+            }
+            else
+            {
+                var result = ReadResult(response, s_searchDone);
+                return result is LdapResult.Success or LdapResult.SizeLimitExceeded
+                    ? names
+                    : throw new IOException($"the directory server rejected the search: result {(int)result}");
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stream.DisposeAsync();
+        _socket.Dispose();
+    }
+
+    private async Task StartTlsAsync(CancellationToken cancellation)
+    {
+        await SendAsync(
+            writer =>
+            {
+                using (writer.PushSequence(s_extended))
+                    writer.WriteOctetString("1.3.6.1.4.1.1466.20037"u8, new Asn1Tag(TagClass.ContextSpecific, 0));
+            },
+            cancellation
+        );
+        var result = ReadResult(await ReceiveAsync(cancellation), s_extendedResponse);
+        if (result != LdapResult.Success)
+            throw new IOException($"the directory server refused TLS: result {(int)result}");
+    }
+
+    private async Task EncryptAsync(string server, CancellationToken cancellation)
+    {
+        var trust = LdapTrust.Load();
+        SslStream encrypted = new(_stream, leaveInnerStreamOpen: false);
+        _stream = encrypted;
+        await encrypted.AuthenticateAsClientAsync(trust.CreateOptions(server), cancellation);
+    }
+
+    private byte[] EncodeMessage(Action<AsnWriter> write)
+    {
+        AsnWriter writer = new(AsnEncodingRules.BER);
+        using (writer.PushSequence())
+        {
+            writer.WriteInteger(++_lastId);
+            write(writer);
+        }
+
+        return writer.Encode();
+    }
+
+    private async Task SendAsync(Action<AsnWriter> write, CancellationToken cancellation) =>
+        await _stream.WriteAsync(EncodeMessage(write), cancellation);
+
+    /// <summary>Reads the next response, up to its operation.</summary>
+    private async Task<AsnReader> ReceiveAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            AsnReader message = new(await ReadMessageAsync(cancellation), AsnEncodingRules.BER);
+            var envelope = message.ReadSequence();
+            if (envelope.TryReadInt32(out var id) && id == _lastId)
+                return envelope;
+            if (id == 0)
+                throw new IOException("the directory server closed the connection");
+        }
+    }
+
+    private async Task<byte[]> ReadMessageAsync(CancellationToken cancellation)
+    {
+        var header = new byte[6];
+        await _stream.ReadExactlyAsync(header.AsMemory(0, 2), cancellation);
+        var lengthBytes = header[1] < 0x80 ? 0 : header[1] & 0x7F;
+        if (header[0] != 0x30 || header[1] == 0x80 || lengthBytes > 4)
+            throw new IOException("the directory server does not speak LDAP");
+        await _stream.ReadExactlyAsync(header.AsMemory(2, lengthBytes), cancellation);
+        long length = lengthBytes == 0 ? header[1] : 0;
+        for (var i = 0; i < lengthBytes; i++)
+            length = (length << 8) | header[2 + i];
+        if (length > MaxMessageLength)
+            throw new IOException("a message from the directory server is too long");
+        var message = new byte[2 + lengthBytes + (int)length];
+        header.AsSpan(0, 2 + lengthBytes).CopyTo(message);
+        await _stream.ReadExactlyAsync(message.AsMemory(2 + lengthBytes), cancellation);
+        return message;
+    }
+
+    private static LdapResult ReadResult(AsnReader response, Asn1Tag expected)
+    {
+        if (!response.PeekTag().HasSameClassAndValue(expected))
+            throw new IOException("the directory server sent an unexpected response");
+        return response.ReadSequence(expected).ReadEnumeratedValue<LdapResult>();
+    }
+}
+
+/// <summary>The results that dcp distinguishes (RFC 4511, 4.1.9). Servers send others too.</summary>
+internal enum LdapResult
+{
+    Success = 0,
+    SizeLimitExceeded = 4,
+    InvalidCredentials = 49,
+}

@@ -1,0 +1,154 @@
+using System.Globalization;
+using Dcp.Server.Config.Hba;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The options of ldap, in PostgreSQL's words (https://www.postgresql.org/docs/current/auth-ldap.html):
+/// <c>ldapserver=... ldapport=...</c>, or <c>ldapurl=...</c>. Immutable.
+/// </summary>
+internal sealed record LdapOptions
+{
+    private const int PlainPort = 389;
+    private const int LdapsPort = 636;
+
+    /// <summary>The servers, in the order in which they are tried.</summary>
+    public IReadOnlyList<string> Servers { get; private init; } = [];
+
+    public int Port { get; private init; }
+
+    /// <summary>Encrypted from the start (ldaps).</summary>
+    public bool UsesLdaps { get; private init; }
+
+    /// <summary>Encrypted on request (StartTLS).</summary>
+    public bool StartTls { get; private init; }
+
+    /// <summary>
+    /// The text before and after the user's name that makes the entry's name, for logins without a search.
+    /// </summary>
+    public string Prefix { get; private init; } = "";
+
+    public string Suffix { get; private init; } = "";
+
+    /// <summary>The place where the search for the user's entry begins; null for logins without a search.</summary>
+    public string? BaseDn { get; private init; }
+
+    /// <summary>The name with which dcp logs in to search; empty to search anonymously.</summary>
+    public string BindDn { get; private init; } = "";
+
+    public string BindPassword { get; private init; } = "";
+
+    public string Attribute { get; private init; } = "uid";
+
+    /// <summary>
+    /// The search filter, with <c>$username</c> in it; null to compare the attribute with the user's name.
+    /// </summary>
+    public string? Filter { get; private init; }
+
+    public LdapScope Scope { get; private init; } = LdapScope.Sub;
+
+    /// <summary>Reads the options. Null if they are invalid; <paramref name="error"/> then has the reason.</summary>
+    internal static LdapOptions? Parse(string text, out string error)
+    {
+        LdapOptions options = new();
+        HbaTokens tokens = new(text);
+        error = "";
+        while (!tokens.AtEnd && error.Length == 0)
+        {
+            if (!tokens.TryReadWord(out var word, out _))
+                tokens.SkipComma();
+            else
+                options = options.WithOption(word, ref error);
+        }
+
+        if (error.Length == 0 && tokens.HasUnclosedQuote)
+            error = "unterminated quoted string";
+        else if (error.Length == 0 && options.Servers.Count == 0)
+            error = "either ldapserver or ldapurl is required";
+        else if (error.Length == 0 && options is { UsesLdaps: true, StartTls: true })
+            error = "ldaps and ldaptls are mutually exclusive";
+        if (error.Length > 0)
+            return null;
+        return options.Port > 0 ? options : options with { Port = options.UsesLdaps ? LdapsPort : PlainPort };
+    }
+
+    private LdapOptions WithOption(string word, ref string error)
+    {
+        var equals = word.IndexOf('=', StringComparison.Ordinal);
+        var name = equals < 0 ? word : word[..equals];
+        var value = equals < 0 ? "" : word[(equals + 1)..];
+        switch (name)
+        {
+            case "ldapserver":
+                return this with { Servers = value.Split(' ', StringSplitOptions.RemoveEmptyEntries) };
+            case "ldapport":
+                if (
+                    int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+                    && port is > 0 and < 65_536
+                )
+                    return this with { Port = port };
+                error = $"ldapport {value} is not a valid port";
+                return this;
+            case "ldapscheme":
+                return this with { UsesLdaps = value == "ldaps" };
+            case "ldaptls":
+                return this with { StartTls = value == "1" };
+            case "ldapprefix":
+                return this with { Prefix = value };
+            case "ldapsuffix":
+                return this with { Suffix = value };
+            case "ldapbasedn":
+                return this with { BaseDn = value };
+            case "ldapbinddn":
+                return this with { BindDn = value };
+            case "ldapbindpasswd":
+                return this with { BindPassword = value };
+            case "ldapsearchattribute":
+                return this with { Attribute = value };
+            case "ldapsearchfilter":
+                return this with { Filter = value };
+            case "ldapurl":
+                return WithUrl(value, ref error);
+            default:
+                error = $"{name} is not an LDAP option";
+                return this;
+        }
+    }
+
+    /// <summary><c>ldap[s]://HOST[:PORT]/BASE[?[ATTRIBUTE][?[SCOPE][?FILTER]]]</c>.</summary>
+    private LdapOptions WithUrl(string url, ref string error)
+    {
+        var encrypted = url.StartsWith("ldaps://", StringComparison.Ordinal);
+        if (!encrypted && !url.StartsWith("ldap://", StringComparison.Ordinal))
+        {
+            error = "ldapurl must begin with ldap:// or ldaps://";
+            return this;
+        }
+
+        var rest = url[(url.IndexOf("://", StringComparison.Ordinal) + 3)..];
+        var slash = rest.IndexOf('/', StringComparison.Ordinal);
+        var authority = slash < 0 ? rest : rest[..slash];
+        string[] parts = slash < 0 ? [] : [.. rest[(slash + 1)..].Split('?', 4).Select(Uri.UnescapeDataString)];
+        if (!Uri.TryCreate($"tcp://{authority}", UriKind.Absolute, out var hostAndPort))
+        {
+            error = "ldapurl has no host";
+            return this;
+        }
+
+        return this with
+        {
+            UsesLdaps = encrypted,
+            Servers = [hostAndPort.DnsSafeHost],
+            Port = hostAndPort.Port > 0 ? hostAndPort.Port : 0,
+            BaseDn = parts is [{ Length: > 0 } @base, ..] ? @base : BaseDn,
+            Attribute = parts is [_, { Length: > 0 } attribute, ..] ? attribute : Attribute,
+            Scope = (parts is [_, _, var scope, ..] ? scope : "") switch
+            {
+                "sub" => LdapScope.Sub,
+                "one" => LdapScope.One,
+                _ => LdapScope.Base,
+            },
+            Filter = parts is [_, _, _, { Length: > 0 } filter] ? filter : Filter,
+        };
+    }
+}

@@ -1,0 +1,195 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The stage between the password and the first query. The client receives the session's parameters: those of the
+/// database, with its own startup parameters applied. The first time this needs a server; afterwards the pool remembers
+/// them.
+/// </summary>
+internal static class WelcomeStage
+{
+    /// <summary>Runs the stage. False if the session has ended.</summary>
+    internal static async Task<bool> RunAsync(ClientSession session)
+    {
+        if (session.Identity.DeferredError is { } deferredError)
+        {
+            session.Fail(deferredError);
+            return false;
+        }
+
+        // With max_lag alone, nothing checks a standby for each request.
+        if (session.Pool!.Database is { Config.Reads.Lag: { CatchUpTimeout: null } } database)
+            await session.Host.Pools.GetTargets(database).Lag.WaitUntilMeasuredAsync(session.Signal);
+
+        if (await ResolveParametersAsync(session) is not { } reported)
+            return false;
+        session.Waiter.IsInLogin = false;
+        Write(
+            session,
+            reported,
+            session.Reported,
+            session.LoginValues.Superuser,
+            inRecovery: AdvertisedRole.IsStandby(session.Pool!.Database)
+        );
+        session.Counters.ClientLogins++;
+        session.Counters.Latencies.Record(LatencyKind.Login, session.Reactor.Now - session.ConnectedAt);
+        session.Connection.Flush();
+        return true;
+    }
+
+    /// <summary>
+    /// Continues a session that began in another process, which did not pass on all of the client's parameters.
+    /// </summary>
+    internal static async Task ResumeAsync(ClientSession session)
+    {
+        var isKnown = false;
+        try
+        {
+            isKnown = await ResolveParametersAsync(session) is not null;
+        }
+        catch (Exception exception)
+        {
+            session.FailInternally(exception);
+        }
+
+        if (isKnown)
+            ClientLoop.Start(session);
+        else
+            session.End();
+    }
+
+    /// <summary>
+    /// Finds out the session's parameters. Returns those that servers report, in their order; null if the session has
+    /// ended.
+    /// </summary>
+    private static async Task<IReadOnlyList<KeyValuePair<string, string>>?> ResolveParametersAsync(
+        ClientSession session
+    )
+    {
+        var pool = session.Pool!;
+        var requested = session.Identity.StartupParameters;
+        var (reported, request, superuser) = (pool.LoginParameters, pool.FindStartup(requested), (string?)null);
+        if (reported.Count == 0 || request is null)
+        {
+            if (await TestParametersAsync(session, requested) is not { } server)
+                return null;
+
+            request = new RequestedParameters(
+                [.. requested],
+                WithoutDefaultEncoding(session.Overrides, server),
+                server.Defaults.Reported
+            );
+            (reported, superuser) = (server.LoginParameters, request.Overrides.HasRole ? server.Superuser : null);
+            pool.CacheStartup(request);
+            session.Lease.Return();
+        }
+
+        session.Identity = session.Identity with { StartupParameters = request.Requested };
+        (session.Overrides, session.Reported) = (request.Overrides, request.Reported);
+        session.LoginValues = new LoginValues(request.Overrides, request.Reported, superuser);
+        SessionStateTracker.RegisterInitialSettings(session);
+        return reported;
+    }
+
+    /// <summary>
+    /// Takes a server for a moment, to learn its parameters and to try the client's. Null if the session has ended.
+    /// </summary>
+    private static async Task<ServerConnection?> TestParametersAsync(
+        ClientSession session,
+        IReadOnlyList<KeyValuePair<string, string>> requested
+    )
+    {
+        var (pool, wasInLogin) = (session.Pool!, session.Waiter.IsInLogin);
+        while (await AcquireServerAsync(session) is { } server)
+        {
+            session.Lease.Begin(server);
+            session.Waiter.IsInLogin = true;
+            var connectQueryParameters =
+                pool.LoginParameters.Count > 0 ? pool.ConnectQueryParameters : server.ConnectQueryParameters;
+            session.Overrides = WithoutDefaultEncoding(
+                connectQueryParameters.WithAll(ParameterValues.From(requested)),
+                server
+            );
+            if (requested.Any(item => ParameterValues.IsRole(item.Key)))
+                session.RoleChosenAt = LogicalClock.Next();
+
+            var isAlive = requested.Count == 0 || await SessionSync.RunAsync(session);
+            session.Waiter.IsInLogin = wasInLogin;
+            if (!isAlive || session.Lease.Server is not null)
+                return session.Lease.Server;
+        }
+
+        return null;
+    }
+
+    private static async Task<ServerConnection?> AcquireServerAsync(ClientSession session)
+    {
+        session.State = ClientState.Waiting;
+        QueueTimeouts.Begin(session);
+        var server = session.Pool!.Rent(session.Waiter);
+        while (server is null)
+        {
+            if (!await session.WaitForEventAsync())
+                return null;
+            if (session.Waiter.Failure is { } failure)
+            {
+                session.Waiter.Failure = null;
+                session.Fail(failure.SqlState, failure.Message, failure.Detail);
+                return null;
+            }
+
+            server = session.Waiter.Server;
+            session.Waiter.Server = null;
+        }
+
+        session.State = ClientState.Active;
+        session.Counters.WaitTime += session.Reactor.Now - session.Waiter.WaitingSince;
+        return server;
+    }
+
+    /// <summary>
+    /// Most drivers ask for the encoding that is the default anyway. A client keeps its encoding on every server
+    /// (<see cref="ReportedParameters.CompareWithServer"/>), so that needs no override.
+    /// </summary>
+    private static ParameterValues WithoutDefaultEncoding(ParameterValues overrides, ServerConnection server) =>
+        server.Defaults.Reported[SettingNames.Encoding] is { } defaultValue
+        && overrides.Has(SettingNames.Encoding, defaultValue)
+            ? overrides.Without(SettingNames.Encoding)
+            : overrides;
+
+    /// <summary>Tells the client that its login has succeeded.</summary>
+    /// <param name="reported">The parameters that servers report, in their order.</param>
+    /// <param name="parameters">The client's own values, which take precedence.</param>
+    /// <param name="superuser">The value of is_superuser; null for the reported one.</param>
+    /// <param name="processId">The process id of the client's server, if it keeps one for the whole session.</param>
+    /// <param name="inRecovery">The value of in_hot_standby; null for the reported one.</param>
+    internal static void Write(
+        ClientSession session,
+        IReadOnlyList<KeyValuePair<string, string>> reported,
+        ParameterValues parameters,
+        string? superuser = null,
+        int processId = 0,
+        bool? inRecovery = null
+    )
+    {
+        var client = session.Connection;
+        BackendMessages.WriteAuthenticationOk(client);
+        var statements = session.Host.Settings.MaxPreparedStatements;
+        WelcomeValues values = new(reported, parameters, superuser, inRecovery, session.Mode, statements);
+        session.Host.GetWelcomeMessages(session.Reactor).Write(session, values);
+        session.Host.CancelKeys.Issue(session, processId);
+        if (session.Host.Settings.LoginNotifyMessage is { Length: > 0 } message)
+        {
+            BackendMessages.WriteNoticeResponse(
+                client,
+                ErrorFields.Create("NOTICE", SqlState.SuccessfulCompletion, message)
+            );
+        }
+
+        BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
+    }
+}

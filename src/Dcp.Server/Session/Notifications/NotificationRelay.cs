@@ -1,0 +1,246 @@
+using System.Text;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Notifications;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Notifications for a client whose server changes. One connection listens for all clients (<see cref="ListenHub"/>)
+/// and delivers their notifications. The client's servers listen to the same channels while it has them, so that the
+/// database's own list of channels is correct.
+/// </summary>
+internal static class NotificationRelay
+{
+    /// <summary>
+    /// Reads notifications from the client's server outside of a relay, and sends the client those that it does not
+    /// receive through the hub.
+    /// </summary>
+    /// <param name="mayBeNewChannel">As in <see cref="Subscription.OnServerNotification"/>.</param>
+    internal static NotificationReader CreateReader(ClientSession session, bool mayBeNewChannel) =>
+        body =>
+        {
+            if (session.Subscription?.OnServerNotification(body, mayBeNewChannel) == false)
+                return;
+            var server = session.Lease.Server?.ProcessId ?? 0;
+            session.Connection.Write(
+                SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, server)
+            );
+            session.Connection.Flush();
+        };
+
+    /// <summary>
+    /// Sends the notifications of a server that relays for a listening client through the client's subscription.
+    /// </summary>
+    internal static void Attach(ClientSession session, ServerConnection server)
+    {
+        if (session.Subscription is not { } subscription)
+        {
+            server.OnNotification = null;
+            return;
+        }
+
+        var processId = server.ProcessId;
+        server.OnNotification = body =>
+        {
+            if (subscription.OnServerNotification(body, subscription.MayHaveNewChannels, processId))
+                session.Connection.Write(
+                    SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, processId)
+                );
+        };
+    }
+
+    /// <summary>
+    /// Sends the notifications that the client has sent to itself, before it learns of the end of its transaction.
+    /// False if the session has ended.
+    /// </summary>
+    internal static async Task<bool> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
+    {
+        while (
+            !subscription.TrySendSelfNotifications(
+                session.Connection,
+                HasSameEncoding(session.Parameters, subscription)
+            )
+        )
+        {
+            if (session.TryFinish())
+                return false;
+            await session.Signal.WaitAsync();
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Sends the waiting notifications, if possible now: outside of transactions, as PostgreSQL does.
+    /// </summary>
+    internal static void DeliverQueued(ClientSession session)
+    {
+        if (session.Subscription is not { HasQueued: true } subscription)
+            return;
+        var client = session.Connection;
+        if (session.Host.IsSuspended || !session.ToClient.CanInsertMessage || client.IsCongested || !client.IsAlive)
+            return;
+        if (
+            session.Lease.Server is { } server
+            && (!server.Replies.IsInSync || session.StateTracker is { NeedsCapture: true })
+        )
+            return;
+        while (!client.IsCongested && subscription.Next is { } notification)
+        {
+            if (!notification.IsAscii && !HasSameEncoding(session.Parameters, subscription))
+            {
+                session.Stop(
+                    StopRequest.NotificationsEnded(
+                        SqlState.FeatureNotSupported,
+                        "cannot deliver a notification: client_encoding has changed since LISTEN"
+                    )
+                );
+                break;
+            }
+
+            subscription.WriteNext(client);
+        }
+
+        client.Flush();
+    }
+
+    /// <summary>
+    /// Follows the channels that the client now listens to, according to its server. Afterwards the hub delivers their
+    /// notifications. If that is not possible, the client keeps its server, as the result says. After an error the
+    /// server is unusable, or it is unknown which notifications the client has received.
+    /// </summary>
+    internal static async Task<(StateEffects Pins, ErrorFields? Error)> SyncChannelsAsync(
+        ClientSession session,
+        ServerConnection server,
+        ChannelSet serverChannels
+    )
+    {
+        var removed = session.Channels.Without(serverChannels);
+        if (removed.Count > 0)
+            Unsubscribe(session.Subscription!, removed);
+        var added = serverChannels.Without(session.Channels);
+        var isDone = added.Count == 0;
+        ErrorFields? error = null;
+        if (!isDone && CanUseHub(session, server, added))
+            (isDone, error) = await HandOverAsync(session, server, added);
+        session.Subscription?.AbortHandover();
+        server.Channels = isDone ? session.Channels : serverChannels;
+        UpdateCounters(session);
+        return (isDone ? StateEffects.None : StateEffects.Listens, error);
+    }
+
+    /// <summary>Ends the client's subscription.</summary>
+    internal static void End(ClientSession session)
+    {
+        if (session.Subscription is not { } subscription)
+            return;
+        subscription.Hub!.Unsubscribe(subscription, subscription.Channels);
+        subscription.RemoveChannels(subscription.Channels);
+        UpdateCounters(session);
+    }
+
+    private static void Unsubscribe(Subscription subscription, ChannelSet channels)
+    {
+        subscription.RemoveChannels(channels);
+        subscription.Hub!.Unsubscribe(subscription, channels);
+    }
+
+    private static void UpdateCounters(ClientSession session)
+    {
+        if (session.Subscription is not { } subscription)
+            return;
+        session.Counters.Subscriptions += subscription.Channels.Count - subscription.CountedChannels;
+        subscription.CountedChannels = subscription.Channels.Count;
+    }
+
+    /// <summary>
+    /// The hub cannot be used if the next server may be another database, or if their names cannot be read: only
+    /// UTF8 names can.
+    /// </summary>
+    private static bool CanUseHub(ClientSession session, ServerConnection server, ChannelSet channels)
+    {
+        var entry = server.Pool.Database.Config;
+        return server.Dialect.HasListen
+            && (entry.Targets.Count == 1 || entry.SessionAttrs is SessionAttrs.ReadWrite or SessionAttrs.Primary)
+            && (GetEncoding(session.Parameters) == Utf8 || channels.Names.All(name => Ascii.IsValid(name)));
+    }
+
+    /// <summary>The client's encoding is that of the notifications.</summary>
+    internal static bool HasSameEncoding(ParameterValues client, Subscription subscription) =>
+        GetEncoding(client) == subscription.Hub?.Encoding;
+
+    private const string Utf8 = "UTF8";
+
+    private static string GetEncoding(ParameterValues client) => client["client_encoding"]?.ToUpperInvariant() ?? Utf8;
+
+    private static async Task<(bool IsDone, ErrorFields? Error)> HandOverAsync(
+        ClientSession session,
+        ServerConnection server,
+        ChannelSet added
+    )
+    {
+        var hub = session.Host.ListenHubs.GetOrCreate(server, GetEncoding(session.Parameters));
+        var subscription = session.Subscription ??= new Subscription(session.Signal, session.Counters)
+        {
+            ClientProcessId = session.ToClient.ClientProcessId,
+            NeedsCapture = () => session.StateTracker is { NeedsCapture: true },
+            Ended = (state, reason) => session.Stop(StopRequest.NotificationsEnded(state, reason)),
+        };
+        // The client already listens through another hub, and two databases have no common order of notifications.
+        if (subscription.Channels.Count > 0 && subscription.Hub != hub)
+            return (false, null);
+        subscription.Hub = hub;
+        ChannelHandover handover = new(subscription, added);
+        hub.Subscribe(handover, server.Pool);
+        if (!await WaitUntilAsync(handover, server, () => handover.IsReceiving))
+        {
+            hub.Cancel(handover);
+            return (false, null);
+        }
+
+        subscription.BeginHandover(handover);
+        var markerChannel = Quote.Identifier(hub.MarkerChannel);
+        var error = await ServerQuery.RunAsync(
+            server,
+            $"LISTEN {markerChannel};NOTIFY {markerChannel},'{handover.Token}'"
+        );
+        if (!handover.HasServerReachedMarker)
+        {
+            hub.Cancel(handover);
+            subscription.AbortHandover();
+            error ??= await ServerQuery.RunAsync(server, $"UNLISTEN {markerChannel}");
+            return (false, server.IsUsable ? null : error ?? server.ConnectionLostError);
+        }
+
+        // From here on, notifications of the server are no longer passed on, so there is no way back.
+        error = await WaitUntilAsync(handover, server, () => handover.HasHubReachedMarker)
+            ? await ServerQuery.RunAsync(server, $"UNLISTEN {markerChannel}")
+            : ErrorFields.Fatal(SqlState.ConnectionFailure, "the shared LISTEN connection is not responding");
+        if (error is null && server.IsUsable)
+        {
+            subscription.CompleteHandover();
+            return (true, null);
+        }
+
+        hub.Cancel(handover);
+        return (false, error ?? server.ConnectionLostError);
+    }
+
+    /// <summary>Waits for a step of the handover. False if it has failed or takes too long.</summary>
+    private static async Task<bool> WaitUntilAsync(ChannelHandover handover, ServerConnection server, Func<bool> isDone)
+    {
+        using Deadline deadline = new(handover.Signal, server.Pool.Settings.ConnectTimeout);
+        while (!isDone())
+        {
+            if (handover.HasFailed || deadline.IsExpired)
+                return false;
+            await handover.Signal.WaitAsync();
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,51 @@
+using System.Buffers;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Collects the body of a Parse, Bind or Query that is longer than a client's input holds. The buffer grows as data
+/// arrives.
+/// </summary>
+internal sealed class MessageBodyBuffer(int length)
+{
+    private const int InitialCapacity = 64 * 1024;
+
+    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(Math.Min(length, InitialCapacity));
+    private int _filled;
+
+    internal bool IsComplete => _filled == length;
+
+    internal ReadOnlySpan<byte> Body => Filled;
+
+    private Span<byte> Filled => _buffer.AsSpan(0, _filled);
+
+    internal int RemainingLength => length - _filled;
+
+    internal void Add(ReadOnlySpan<byte> part)
+    {
+        if (_buffer.Length < _filled + part.Length)
+        {
+            var larger = ArrayPool<byte>.Shared.Rent(Math.Min(length, Math.Max(2 * _filled, _filled + part.Length)));
+            Body.CopyTo(larger);
+            ReturnBuffer();
+            _buffer = larger;
+        }
+
+        part.CopyTo(_buffer.AsSpan(_filled));
+        _filled += part.Length;
+    }
+
+    internal void Free()
+    {
+        if (_buffer.Length > 0)
+            ReturnBuffer();
+        _buffer = [];
+    }
+
+    private void ReturnBuffer()
+    {
+        // The statement may contain secrets of the client.
+        Filled.Clear();
+        ArrayPool<byte>.Shared.Return(_buffer);
+    }
+}

@@ -1,0 +1,87 @@
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Gives a session earlier settings for one Parse, within the client's batch. One query reads the present values, and
+/// sets one setting for each row that is fetched: first to the earlier values, and after the Parse back again. An error
+/// undoes them too, as they are local to the transaction.
+/// </summary>
+internal sealed class ParseSettingsOverride : ResponseRewriter
+{
+    private const string Name = "PGBOUNCER_settings";
+
+    private readonly ServerConnection _server;
+    private readonly int _count;
+
+    private ParseSettingsOverride(ServerConnection server, int count) => (_server, _count) = (server, count);
+
+    private static ReadOnlySpan<byte> RawName => "PGBOUNCER_settings"u8;
+
+    /// <summary>Sets these values, where null is the default, until <see cref="End"/>.</summary>
+    internal static ParseSettingsOverride Begin(ServerConnection server, (string Name, string? Value)[] settings)
+    {
+        var names = string.Join(',', settings.Select(setting => Quote.Literal(setting.Name)));
+        var parseValues = string.Join(
+            ',',
+            settings.Select(setting => setting.Value is { } value ? Quote.Literal(value) : "NULL")
+        );
+        var currentValues = string.Join(
+            ',',
+            settings.Select(one => $"pg_catalog.current_setting({Quote.Literal(one.Name)})")
+        );
+        ParseSettingsOverride settingsOverride = new(server, settings.Length);
+
+        // A canceled batch may have left the statement.
+        settingsOverride.Close(ObjectKind.Statement);
+        FrontendMessages.WriteParse(
+            server.Connection!,
+            Name,
+            $"SELECT pg_catalog.set_config(n,v,true) FROM ROWS FROM(pg_catalog.unnest(ARRAY[{names},{names}]),"
+                + $"pg_catalog.unnest(ARRAY[{parseValues},{currentValues}])) s(n,v)"
+        );
+        settingsOverride.RecordSent(Request.Parse);
+        FrontendMessages.WriteBind(server.Connection!, Name, Name, [], [], []);
+        settingsOverride.RecordSent(Request.Bind);
+        settingsOverride.Close(ObjectKind.Statement);
+        settingsOverride.ApplyNextValues();
+        return settingsOverride;
+    }
+
+    /// <summary>Restores the session's own values.</summary>
+    internal void End()
+    {
+        ApplyNextValues();
+        Close(ObjectKind.Portal);
+    }
+
+    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body) =>
+        ForwardError(client, body);
+
+    internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body) => code == BackendCode.DataRow;
+
+    private void ApplyNextValues()
+    {
+        FrontendMessages.WriteExecute(_server.Connection!, RawName, _count);
+        RecordSent(Request.Execute);
+    }
+
+    private void Close(ObjectKind kind)
+    {
+        FrontendMessages.WriteClose(_server.Connection!, kind, RawName);
+        RecordSent(Request.Close);
+    }
+
+    private void RecordSent(Request request) =>
+        _server.Replies.OnSent(
+            new PendingRequest
+            {
+                Request = request,
+                IsInternal = true,
+                ResponseRewriter = this,
+            }
+        );
+}

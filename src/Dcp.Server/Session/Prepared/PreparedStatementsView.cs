@@ -1,0 +1,111 @@
+using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Makes pg_prepared_statements show the client's own statements. A server has the statements of all its clients, under
+/// dcp's names. Before a request that reads this view, dcp makes the server have this client's statements only, under
+/// the client's names. For later requests the server prepares statements again as needed.
+/// </summary>
+internal static class PreparedStatementsView
+{
+    /// <summary>The next request reads the view, and has to wait until the server is ready for it.</summary>
+    internal static bool RequiresSetup(ClientSession session, ServerConnection server, StateEffects effects)
+    {
+        var aliases = session.Statements?.Aliases;
+        if ((effects & StateEffects.ReadsPreparedList) == 0)
+        {
+            aliases?.ViewState = StatementViewState.Closed;
+            return false;
+        }
+
+        if (aliases is { ViewState: StatementViewState.Ready })
+        {
+            aliases.ViewState = StatementViewState.InUse;
+            return false;
+        }
+
+        return session.TrackedStatements is { } statements
+            && server.Replies.Status != TransactionStatus.Failed
+            && (statements.ClientStatements.Count > 0 || server.Statements.Count > 0);
+    }
+
+    /// <summary>Makes the server ready. False if the session has ended; the server is then closed.</summary>
+    internal static async Task<bool> PrepareAsync(ClientSession session, ServerConnection server)
+    {
+        var aliases = session.TrackedStatements!.EnsureAliases();
+        CloseAll(server, aliases);
+        var error = await ServerQuery.SyncAsync(server);
+        var aliased = error is null ? aliases.RegisterAll(server) : [];
+        if (error is null && await PrepareAliasesAsync(server, aliased) is not null)
+        {
+            // A statement that can no longer be prepared, for example because its table is gone, must not hide the
+            // others.
+            foreach (var statement in aliased)
+            {
+                if (server.CanRunQuery)
+                    await PrepareAliasesAsync(server, [statement]);
+            }
+        }
+
+        if (error is not null || !server.CanRunQuery)
+            return session.Lease.Fail("could not restore prepared statements", error);
+        aliases.ViewState = StatementViewState.Ready;
+        return true;
+    }
+
+    /// <summary>
+    /// Makes the server ready in the middle of a batch, whose first statement did not read the view. dcp cannot wait
+    /// for responses there, so the batch fails if one of the client's statements can no longer be prepared.
+    /// </summary>
+    internal static void PrepareMidBatch(ClientSession session, ServerConnection server)
+    {
+        var aliases = session.Statements!.EnsureAliases();
+        if (
+            aliases.ViewState != StatementViewState.Closed
+            || session.StateTracker is null
+            || server.Replies.HasEarlierBatch
+        )
+            return;
+        CloseAll(server, aliases);
+        Prepare(server, aliases.RegisterAll(server));
+        aliases.ViewState = StatementViewState.InUse;
+    }
+
+    /// <summary>Closes the statements of all clients.</summary>
+    private static void CloseAll(ServerConnection server, StatementAliases aliases)
+    {
+        aliases.CloseAll(server);
+        server.CloseOldestStatements(limit: 0);
+    }
+
+    /// <summary>Prepares the statements under the client's names, up to the first that fails.</summary>
+    private static void Prepare(ServerConnection server, IEnumerable<ClientStatement> statements)
+    {
+        foreach (var clientStatement in statements)
+        {
+            FrontendMessages.WriteParse(server.Connection!, clientStatement.Name, clientStatement.Statement.Body);
+            server.Replies.OnSent(new PendingRequest { Request = Request.Parse, IsInternal = true });
+        }
+    }
+
+    private static async Task<ErrorFields?> PrepareAliasesAsync(
+        ServerConnection server,
+        IReadOnlyCollection<ClientStatement> statements
+    )
+    {
+        // An error here must not fail the client's transaction.
+        var isInBlock = server.Replies.Status != TransactionStatus.Idle;
+        if (isInBlock && await ServerQuery.RunAsync(server, "SAVEPOINT dcp_view") is { } savepointError)
+            return savepointError;
+        Prepare(server, statements);
+        var error = await ServerQuery.SyncAsync(server);
+        if (!isInBlock || !server.CanRunQuery)
+            return error;
+        var end = error is null ? "" : "ROLLBACK TO SAVEPOINT dcp_view;";
+        return await ServerQuery.RunAsync(server, $"{end}RELEASE SAVEPOINT dcp_view") ?? error;
+    }
+}

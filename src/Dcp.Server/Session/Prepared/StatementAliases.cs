@@ -1,0 +1,187 @@
+using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Statements that a client has prepared by the protocol and uses by name in SQL (EXECUTE). A server knows them by
+/// dcp's names. So for each text that mentions them, the server also prepares them under the client's names, and closes
+/// these again when it is in sync, before another client gets it. A name that the client wants to prepare by SQL is
+/// aliased too, so that the error for a name in use is the server's own.
+/// </summary>
+internal sealed class StatementAliases(ClientSession session, ClientStatements clientStatements)
+{
+    /// <summary>The names that the server may have, with the number of the last request that aliased each.</summary>
+    private readonly Dictionary<byte[], long> _aliases = new(StatementName.Comparer);
+
+    /// <summary>The server has names to forget.</summary>
+    internal bool HasAny => _aliases.Count > 0;
+
+    internal StatementViewState ViewState { get; set; }
+
+    /// <summary>The server has the client's statement by this name only.</summary>
+    internal bool IsInView(ReadOnlySpan<byte> name) => ViewState != StatementViewState.Closed && IsAliased(name);
+
+    /// <summary>Records a Parse with this name for a server that shows the client its statements.</summary>
+    internal void Register(ServerConnection server, byte[] name) => _aliases[name] = server.Replies.NextPosition;
+
+    /// <summary>
+    /// Closes the aliases, with the present batch or the next one. They still count as aliased, because a batch that
+    /// has failed skips these messages.
+    /// </summary>
+    internal void CloseAll(ServerConnection server)
+    {
+        foreach (var name in _aliases.Keys)
+            SendClose(server, name);
+    }
+
+    /// <summary>Marks all statements of the client as aliased, and returns them for the server to prepare.</summary>
+    internal IReadOnlyCollection<ClientStatement> RegisterAll(ServerConnection server)
+    {
+        session.Counters.ServerParses += clientStatements.Count;
+        foreach (var clientStatement in clientStatements.All)
+            Register(server, clientStatement.Name);
+        return [.. clientStatements.All];
+    }
+
+    /// <summary>One of these names is the client's, or was and is still on the server.</summary>
+    internal bool ContainsAny(StatementReference[] references) =>
+        Array.Exists(references, reference =>
+            clientStatements.Find(reference.Name) is not null || IsAliased(reference.Name)
+        );
+
+    /// <summary>
+    /// Gives the server the client's statements of these names, and removes those that the client does not have. The
+    /// next message may use them.
+    /// </summary>
+    internal void Prepare(ServerConnection server, StatementReference[] references, ResponseRewriter? rewriter = null)
+    {
+        // A failed transaction can neither prepare nor use anything.
+        if (server.Replies.Status == TransactionStatus.Failed)
+            return;
+        foreach (var reference in ExpandReferences(references))
+        {
+            var clientStatement = clientStatements.Find(reference.Name);
+            if (clientStatement is null && !IsAliased(reference.Name))
+                continue;
+            // The server may have the name from before, perhaps for another statement.
+            SendClose(server, reference.Name);
+            if (clientStatement is null)
+                continue;
+            Register(server, reference.Name);
+            session.Counters.ServerParses++;
+            var settingsOverride = reference.IsPrepare
+                ? null
+                : session.Statements!.GetPreparer(server).ApplyParseSettings(clientStatement);
+            StatementHeader.WriteParse(
+                server.Connection!,
+                reference.Name,
+                reference.IsPrepare ? Statement.Duplicate.Body : clientStatement.Statement.Body
+            );
+            server.Replies.OnSent(
+                new PendingRequest
+                {
+                    Request = Request.Parse,
+                    IsInternal = true,
+                    ResponseRewriter = rewriter,
+                }
+            );
+            settingsOverride?.End();
+        }
+    }
+
+    /// <summary>Records that these statements run. True if one of them may deallocate all statements.</summary>
+    internal bool RecordExecution(StatementReference[] references)
+    {
+        var deallocatesAll = false;
+        foreach (var reference in ExpandReferences(references))
+        {
+            if (reference.IsPrepare || clientStatements.Find(reference.Name) is not { } clientStatement)
+                continue;
+            var analysis = session.Planner.GetAnalysis(clientStatement);
+            session.StateTracker?.RecordPossible(analysis);
+            deallocatesAll |= analysis.HasAny(SqlTraits.DeallocatesStatements);
+        }
+
+        if (deallocatesAll)
+            session.Lease.Server!.Statements.Invalidate();
+        return deallocatesAll;
+    }
+
+    /// <summary>Closes an alias that the client no longer has, because a message uses it.</summary>
+    internal void CloseIfAliased(ServerConnection server, ReadOnlySpan<byte> name)
+    {
+        if (IsAliased(name))
+            SendClose(server, name);
+    }
+
+    /// <summary>
+    /// Makes the server, which is in sync, forget the aliases. False if the session has ended; the server is then
+    /// closed.
+    /// </summary>
+    internal async Task<bool> RemoveAllAsync()
+    {
+        var server = session.Lease.Server!;
+        CloseAll(server);
+        Clear();
+        return await ServerQuery.SyncAsync(server) is not { } error
+            || session.Lease.Fail("could not close prepared statements", error);
+    }
+
+    /// <summary>
+    /// Handles a DEALLOCATE ALL or DISCARD ALL. Later requests of a pipeline create aliases after it.
+    /// </summary>
+    internal void OnDeallocateAll(ServerConnection server)
+    {
+        foreach (var (name, request) in _aliases)
+        {
+            if (server.Replies.IsCompleted(request))
+                _aliases.Remove(name);
+        }
+
+        ViewState = StatementViewState.Closed;
+    }
+
+    /// <summary>Forgets all aliases, because the server has closed them or is given up.</summary>
+    internal void Clear()
+    {
+        _aliases.Clear();
+        ViewState = StatementViewState.Closed;
+    }
+
+    internal static void SendClose(ServerConnection server, ReadOnlySpan<byte> name)
+    {
+        FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, name);
+        server.Replies.OnSent(new PendingRequest { Request = Request.Close, IsInternal = true });
+    }
+
+    /// <summary>Sends a Sync, so that an earlier error does not make the server skip later messages.</summary>
+    internal static void SendSync(ServerConnection server)
+    {
+        FrontendMessages.WriteSync(server.Connection!);
+        server.Replies.OnSent(new PendingRequest { Request = Request.Sync, IsInternal = true });
+    }
+
+    private bool IsAliased(ReadOnlySpan<byte> name) =>
+        _aliases.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
+
+    /// <summary>Adds the names that these statements mention themselves.</summary>
+    private List<StatementReference> ExpandReferences(StatementReference[] references)
+    {
+        List<StatementReference> all = [.. references];
+        for (var i = 0; i < all.Count; i++)
+        {
+            if (all[i].IsPrepare || clientStatements.Find(all[i].Name) is not { } clientStatement)
+                continue;
+            foreach (var reference in clientStatement.Statement.StatementReferences)
+            {
+                if (!all.Exists(other => StatementName.Comparer.Equals(other.Name, reference.Name)))
+                    all.Add(reference);
+            }
+        }
+
+        return all;
+    }
+}

@@ -1,0 +1,48 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A transaction that has ended on one host before it read anything, and begins again on the client's next server. It
+/// leaves the primary if its first statement declares it read-only, and a standby if it needs the primary after all.
+/// The client notices nothing of this.
+/// </summary>
+/// <param name="Sql">The statements that begin it.</param>
+/// <param name="Status">The status that the client knows.</param>
+internal sealed record MovedTransaction(string Sql, TransactionStatus Status = TransactionStatus.InTransaction)
+{
+    /// <summary>
+    /// Ends the empty transaction on the primary. The next request then waits for another server, even if this one
+    /// was lost.
+    /// </summary>
+    internal static async Task<RelayResult> LeavePrimaryAsync(ClientSession session, ServerConnection server)
+    {
+        if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
+            ClientLoop.DiscardServer(session, error.Message);
+        else
+            ClientLoop.ReleaseServer(session);
+        return RelayResult.NeedServer;
+    }
+
+    /// <summary>
+    /// Begins the transaction on its new server. If a standby fails to, the client has no server afterwards, and the
+    /// primary is next. False if the session has ended.
+    /// </summary>
+    internal async Task<bool> BeginAsync(ClientSession session, ServerConnection server)
+    {
+        var error = await ServerQuery.RunAsync(server, Sql);
+        if (error is null && await TransactionReplay.TrySetStatusAsync(server, Status))
+        {
+            session.ReadRouter!.OnTransactionMoved();
+            session.Lease.MarkUsed();
+            return true;
+        }
+
+        if (!session.ReadRouter!.IsOnStandby)
+            return session.Lease.Fail("could not begin a transaction", error);
+        session.ReadRouter.SendToPrimary(RouteReason.Conflict, this);
+        ClientLoop.DiscardServer(session, error?.Message ?? ServerConnection.CrashedMessage);
+        return true;
+    }
+}

@@ -1,0 +1,89 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Decides which requests run again on the primary after a standby has failed to answer them. A standby refuses writes,
+/// cancels queries that conflict with its replay, may not have a new table yet, and may freeze. The client does not
+/// notice this.
+/// </summary>
+internal static class PrimaryFallback
+{
+    /// <summary>The request has to run on the primary, although the standby has ended it or its connection.</summary>
+    internal static bool IsRequired(ServerConnection server, in BufferedResponse response) =>
+        (response.IsComplete ? response.Error is not null : !server.Connection!.IsAlive)
+        && GetReason(response.Error) is not null;
+
+    /// <summary>
+    /// Closes the server of a standby that is given up, if the primary can run its request instead. That then happens
+    /// as after any loss of a standby. Called by the heartbeat.
+    /// </summary>
+    internal static void OnHeartbeat(ClientSession session, ReadRouter router, ServerConnection server)
+    {
+        if (server.CanRunQuery || !server.Connection!.IsAlive)
+            return;
+
+        // The lag decides this, so it has to be measured while the request runs.
+        router.Selector.KeepMonitoring();
+        var canRetry = session.Lease.IsUnused || (session.Retry is { IsBuffering: true } && router.CanFallBack);
+        if (!router.IsStandbyUnusable || !canRetry)
+            return;
+
+        // A statement that waits for a lock would outlive its connection.
+        _ = session.Host.Log.WatchAsync(CancelRequest.SendAsync(server), server.LogName);
+        server.Abort("its standby is down or too far behind");
+    }
+
+    /// <summary>
+    /// Records the response to a request in a transaction that cannot move. If standbys do not have what the client
+    /// needs, its next transactions go to the primary.
+    /// </summary>
+    internal static void RecordResponse(ReadRouter router, in BufferedResponse response)
+    {
+        if (response.Error is { } error && GetReason(error) == RouteReason.Rejected && !IsReadOnlyViolation(error))
+            router.UsePrimary();
+    }
+
+    /// <summary>Sends the request to the primary. If a standby has refused it, similar ones go there at once.</summary>
+    /// <param name="error">Null if the standby has not answered.</param>
+    internal static void RouteToPrimary(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> request,
+        ErrorFields? error
+    )
+    {
+        var router = session.ReadRouter!;
+        var reason =
+            error is null && router.IsStandbyUnusable ? RouteReason.Lag : GetReason(error) ?? RouteReason.Conflict;
+        // The client's role is serializable by default, so standbys refuse all its statements.
+        if (error?[ErrorFieldCode.Routine] == "GetSerializableTransactionSnapshot")
+            router.UsePrimary();
+        else if (reason == RouteReason.Rejected && server.Replies.Status == TransactionStatus.Idle)
+            router.StandbyReads.RejectedReads.Add(ReadClassifier.GetFirstSql(session, request));
+        router.SendToPrimary(reason, router.Transaction.Restart);
+    }
+
+    /// <summary>
+    /// The primary would refuse it in a read-only transaction, too: a write, but not a LISTEN or NOTIFY.
+    /// </summary>
+    private static bool IsReadOnlyViolation(ErrorFields error) =>
+        error.SqlState == "25006" && error[ErrorFieldCode.Routine] != "PreventCommandDuringRecovery";
+
+    /// <summary>
+    /// The reason that a standby's error gives, or its loss without one. Null if the error certainly comes from the
+    /// client, its text or its data.
+    /// </summary>
+    private static RouteReason? GetReason(ErrorFields? error) =>
+        error?.SqlState switch
+        {
+            // Writes, locks, and tables that standbys do not support.
+            "25006" or "0A000" or "55000" or "XX000" => RouteReason.Rejected,
+            // The snapshot that a transaction imports only exists on the primary.
+            SqlState.InvalidParameterValue => RouteReason.Conflict,
+            SqlState.QueryCanceled or SqlState.SyntaxError or ['2', '1' or '2' or '3' or '6', ..] or ['P', '0', ..] =>
+                null,
+            _ => RouteReason.Conflict,
+        };
+}

@@ -1,0 +1,196 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Decides whether the next request may go to a standby. Used when a client needs a server, so the request is never in
+/// the middle of a transaction. In doubt it may not.
+/// </summary>
+internal ref struct ReadClassifier
+{
+    private readonly ClientSession _session;
+    private readonly ReadsConfig _config;
+    private readonly ReadRouter _router;
+    private readonly ReadSettings _settings;
+    private readonly bool _isSerializable;
+
+    /// <summary>Reads go to CockroachDB, which only has serializable transactions by default.</summary>
+    private readonly bool _usesFollowerReads;
+    private TransactionStart? _undeclaredTransaction;
+    private bool _beginsBlock;
+
+    private ReadClassifier(ClientSession session, ReadRouter router)
+    {
+        _session = session;
+        _router = router;
+        _settings = router.Settings;
+        _config = session.Pool!.Database.Config.Reads;
+        _usesFollowerReads = session.Pool.Database.Config.Dialect.HasFollowerReads;
+        _isSerializable = _settings.IsSerializable && !_usesFollowerReads;
+    }
+
+    /// <summary><see cref="RouteReason.Standby"/>, or the reason against it.</summary>
+    /// <param name="undeclaredTransaction">The transaction that the request begins on the primary and that its next
+    /// statement may still declare read-only. Null if it runs anything else, or cannot run on a standby.</param>
+    /// <param name="beginsBlock">The request begins a transaction block. Its further statements are not
+    /// checked.</param>
+    internal static RouteReason Classify(
+        ClientSession session,
+        ReadRouter router,
+        out TransactionStart? undeclaredTransaction,
+        out bool beginsBlock
+    )
+    {
+        (undeclaredTransaction, beginsBlock) = (null, false);
+        ReadClassifier classifier = new(session, router);
+        if (!session.ToServer.IsBetweenMessages || classifier._config.Mode == ReadsMode.Off)
+            return RouteReason.Write;
+        var route = classifier.Classify(session.Connection.Input);
+        // A client that listens must see the changes that a notification is about, and no standby accepts its LISTEN.
+        if (!session.Channels.IsEmpty)
+            return route == RouteReason.Standby ? RouteReason.Hint : route;
+        (undeclaredTransaction, beginsBlock) = (classifier._undeclaredTransaction, classifier._beginsBlock);
+        return route;
+    }
+
+    /// <summary>The first statement of the next request; empty if there is none, or if it is unknown.</summary>
+    internal static ReadOnlySpan<byte> GetFirstSql(ClientSession session, ReadOnlySpan<byte> input) =>
+        RetryEligibility.TryReadMessage(input, out var type, out var body, out _)
+            ? RequestSql.Get(session, type, body)
+            : default;
+
+    /// <summary>
+    /// Checks all statements of a batch, up to its Sync. Without the Sync, the rest of the batch is unknown.
+    /// </summary>
+    private RouteReason Classify(ReadOnlySpan<byte> input)
+    {
+        RouteReason? route = null;
+        ReadOnlySpan<byte> parsedName = default;
+        var isParsed = false;
+        while (RetryEligibility.TryReadMessage(input, out var type, out var body, out var rest))
+        {
+            switch (type)
+            {
+                case FrontendCode.Query:
+                    return route is null ? ClassifySql(type, body, rest) : RouteReason.Write;
+                case FrontendCode.Sync:
+                    return route ?? RouteReason.Write;
+                case FrontendCode.Bind
+                    when isParsed
+                        && StatementHeader.TryRead(type, body, out var bound)
+                        && bound.Name.SequenceEqual(parsedName):
+                case FrontendCode.Execute or FrontendCode.Close or FrontendCode.Describe or FrontendCode.Flush:
+                    break;
+                case FrontendCode.Parse or FrontendCode.Bind:
+                    isParsed = type == FrontendCode.Parse && body.Contains((byte)0);
+                    parsedName = isParsed ? body[..body.IndexOf((byte)0)] : default;
+                    var statementRoute = ClassifySql(type, GetFirstSql(_session, input), rest);
+                    // The following statements are part of the transaction that begins here.
+                    if (_beginsBlock || statementRoute != RouteReason.Standby)
+                        return statementRoute;
+                    route = statementRoute;
+                    break;
+                default:
+                    return RouteReason.Write;
+            }
+
+            input = rest;
+        }
+
+        return RouteReason.Write;
+    }
+
+    /// <summary>
+    /// The next request declares its transaction read-only, by a SET TRANSACTION and nothing else, and in a way that
+    /// standbys support.
+    /// </summary>
+    /// <param name="input">Begins with the request.</param>
+    internal static bool DeclaresReadOnly(ClientSession session, ReadOnlySpan<byte> input) =>
+        RetryEligibility.TryReadMessage(input, out var type, out _, out var rest)
+        && TransactionStart.ParseSet(GetFirstSql(session, input)) is { IsReadOnly: true, IsSerializable: false }
+        && TrySkip(type, ref rest);
+
+    /// <summary>
+    /// Skips the further messages for a statement of the extended protocol. False if the client does not run it now.
+    /// </summary>
+    private static bool TrySkip(FrontendCode type, ref ReadOnlySpan<byte> rest)
+    {
+        while (type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe)
+        {
+            if (!RetryEligibility.TryReadMessage(rest, out type, out _, out rest))
+                return false;
+        }
+
+        return type is FrontendCode.Query or FrontendCode.Execute;
+    }
+
+    /// <param name="rest">The input after the message that has the text.</param>
+    private RouteReason ClassifySql(FrontendCode type, ReadOnlySpan<byte> sql, ReadOnlySpan<byte> rest)
+    {
+        var wantsStandby = _settings.WantsStandby;
+        // Most texts begin with SELECT. They have no hint, and begin no transaction.
+        var isSelect = ReadRoutingScan.IsSelect(sql);
+        if (!isSelect)
+        {
+            if (sql.IsEmpty || WalPositionRequest.Matches(sql))
+                return RouteReason.Write;
+            sql = ReadRoutingScan.SkipLeadingComments(sql, out var hint);
+            wantsStandby = hint ?? wantsStandby;
+        }
+
+        if (wantsStandby == false)
+            return RouteReason.Hint;
+        if (!isSelect && TransactionStart.Parse(sql) is { } start)
+        {
+            _beginsBlock = true;
+            return (start.IsSerializable && !_usesFollowerReads) || _isSerializable || _router.NeedsPrimary
+                    ? RouteReason.Transaction
+                : start.IsReadOnly ?? (_settings.IsReadOnly || wantsStandby == true) ? RouteReason.Standby
+                : ClassifyUndeclared(type, start, rest);
+        }
+
+        if (_isSerializable)
+            return RouteReason.Transaction;
+        // If the client declares that it only reads, the standby enforces that.
+        var analysis = _session.Planner.Analyze(sql);
+        if (_settings.IsReadOnly || wantsStandby == true)
+            return analysis.IsPlain && !analysis.NeedsPrimary(includeHostDependent: wantsStandby != true)
+                ? RouteReason.Standby
+                : RouteReason.Function;
+
+        if (_config.Mode != ReadsMode.Statement || !(isSelect || analysis.HasAny(SqlTraits.Query)))
+            return RouteReason.Write;
+
+        if (!analysis.IsStandbyRead)
+            return RouteReason.Function;
+
+        return _router.StandbyReads.RejectedReads.Contains(sql) ? RouteReason.Rejected : RouteReason.Standby;
+    }
+
+    /// <summary>
+    /// The route of a transaction that its next statement may declare read-only. That statement may have arrived too.
+    /// </summary>
+    private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart start, ReadOnlySpan<byte> rest)
+    {
+        if (!TrySkip(type, ref rest))
+            return RouteReason.Transaction;
+        var isAlone = type == FrontendCode.Query;
+        if (
+            !isAlone
+            && RetryEligibility.TryReadMessage(rest, out var next, out _, out var afterSync)
+            && next == FrontendCode.Sync
+        )
+        {
+            isAlone = true;
+            rest = afterSync;
+        }
+
+        if (DeclaresReadOnly(_session, rest))
+            return RouteReason.Standby;
+        _undeclaredTransaction = isAlone ? start : null;
+        return RouteReason.Transaction;
+    }
+}

@@ -1,0 +1,61 @@
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The times of a client's last write, and of its last reads on each host. With reads_consistency=session, a standby
+/// has to have all commits before these times. On the client's reactor.
+/// </summary>
+internal sealed class ReadHistory(SessionHost host)
+{
+    /// <summary>
+    /// The host of the client's last server, with the last time of its use, and that of other hosts (timestamps). A
+    /// CockroachDB cluster is one host for all requests except follower reads.
+    /// </summary>
+    private object? _lastHost;
+    private long _lastHostUsedAt = ReplayProgress.Never;
+    private long _otherHostUsedAt = ReplayProgress.Never;
+
+    /// <summary>The slot in <see cref="SharedWriteTimes"/> that counts the client as a writer; -1 for none.</summary>
+    private int _writerSlot = -1;
+
+    internal long LastWriteAt { get; private set; } = ReplayProgress.Never;
+
+    /// <summary>The last write of the client, or of another one with its name.</summary>
+    /// <param name="now">The response while one of them may be writing.</param>
+    internal long GetLastWriteAt(int slot, long now) =>
+        slot < 0 ? LastWriteAt
+        // During a takeover, clients of the other process may write under the same name.
+        : host.Pools.IsHandingOver || host.CancelInOldProcess is not null ? now
+        : Math.Max(LastWriteAt, host.SharedWriteTimes.GetLastWriteAt(slot) ?? now);
+
+    /// <summary>The last time at which the client has seen the data of another host than this.</summary>
+    internal long GetLastSeenElsewhereAt(TargetState standby) =>
+        ReferenceEquals(standby, _lastHost) ? _otherHostUsedAt : Math.Max(_lastHostUsedAt, _otherHostUsedAt);
+
+    /// <summary>
+    /// Counts the client as a writer of this name until <see cref="OnLeaseEnded"/>, which may be long after the
+    /// response to its commit. -1 ends that.
+    /// </summary>
+    internal void SetWriterSlot(int slot, long now)
+    {
+        if (slot == _writerSlot)
+            return;
+        if (slot >= 0)
+            host.SharedWriteTimes.BeginWrite(slot);
+        if (_writerSlot >= 0)
+            host.SharedWriteTimes.EndWrite(_writerSlot, now);
+        _writerSlot = slot;
+    }
+
+    /// <summary>Records the end of a lease on this host; null if that is unknown.</summary>
+    internal void OnLeaseEnded(object? usedHost, bool mayHaveWritten, long now)
+    {
+        if (usedHost is null || !ReferenceEquals(usedHost, _lastHost))
+            (_otherHostUsedAt, _lastHost) = (Math.Max(_otherHostUsedAt, _lastHostUsedAt), usedHost);
+        _lastHostUsedAt = now;
+        if (mayHaveWritten)
+            LastWriteAt = now;
+        SetWriterSlot(-1, now);
+    }
+}

@@ -1,0 +1,455 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Chooses for each transaction of a client whether it gets a server on the primary or on a standby (<c>reads</c>).
+/// <see cref="ReadClassifier"/> says whether a standby may run it, and <see cref="StandbySelector"/> whether one is
+/// fresh enough. One for each client with reads; on its reactor.
+/// </summary>
+internal sealed class ReadRouter
+{
+    /// <summary>Interval at which a client looks for a slot on the primary, or for a standby instead.</summary>
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(2);
+
+    private readonly ClientSession _session;
+    private readonly Pool _primaryPool;
+    private readonly PoolReadRouting _poolReads;
+    private readonly ReadHistory _history;
+
+    /// <summary>The pool and the host of the client's standby; null if it has none yet.</summary>
+    private Pool? _standbyPool;
+    private TargetState? _standby;
+    private ReadSettings _settings = ReadSettings.None;
+
+    /// <summary>The values from which <see cref="_settings"/> was read.</summary>
+    private (ParameterValues Defaults, ParameterValues Overrides) _settingsSource;
+
+    /// <summary>
+    /// The transaction that the client has begun on the primary, in which it has run nothing yet; null if there is
+    /// none, or if it cannot run on a standby.
+    /// </summary>
+    private TransactionStart? _undeclaredTransaction;
+
+    /// <summary>The reason why the next request goes to the primary, whatever it says; null if there is none.</summary>
+    private RouteReason? _forcedReason;
+    private bool _beginsBlock;
+    private bool _isRead;
+    private bool _hasPrimarySlot;
+    private bool _awaitsPrimarySlot;
+    private ReactorTimer? _pollTimer;
+
+    /// <summary>
+    /// The values of <see cref="Lease.RequestNumber"/> for the request that the standby was chosen for, and for the
+    /// last one that has passed the <see cref="StandbyGuard"/>.
+    /// </summary>
+    private int? _selectedRequest;
+    private int? _approvedRequest;
+
+    /// <summary>The request that a standby runs in the relay, until its response belongs to the client.</summary>
+    private RequestRetry? _relayedRetry;
+
+    private ReadRouter(ClientSession session, bool isNew)
+    {
+        _session = session;
+        _primaryPool = Pool = session.Pool!;
+        StandbyReads = ReadStandbys.GetOrCreate(_primaryPool.Database, session.Host.Pools);
+        _poolReads = StandbyReads.GetOrCreate(_primaryPool);
+        _history = new ReadHistory(session.Host);
+        Transaction = new StandbyTransaction(session);
+        Selector = new StandbySelector(session, this, _history);
+        Selector.KeepMonitoring();
+        // Another connection of the same application may have just written. Follower reads may miss that, because they
+        // miss everything of the last seconds.
+        if (!Selector.UsesFollowerReads || !isNew)
+            _history.OnLeaseEnded(null, mayHaveWritten: true, Selector.Now);
+    }
+
+    /// <summary>The pool for the next request.</summary>
+    internal Pool Pool { get; private set; }
+
+    internal bool IsOnStandby => !ReferenceEquals(Pool, _primaryPool);
+
+    internal ReadStandbys StandbyReads { get; }
+
+    internal StandbySelector Selector { get; }
+
+    internal StandbyTransaction Transaction { get; }
+
+    /// <summary>
+    /// The client has used a feature that standbys do not have. From then on all its transactions go to the primary.
+    /// </summary>
+    internal bool NeedsPrimary { get; private set; }
+
+    /// <summary>The transaction that has to begin on the client's next server; null if there is none.</summary>
+    internal MovedTransaction? MovedTransaction { get; private set; }
+
+    /// <summary>The request waits for a standby or for a slot on the primary, and is in no pool's queue.</summary>
+    internal bool IsWaiting { get; private set; }
+
+    /// <summary>The request waits in the <see cref="StandbyGuard"/>.</summary>
+    internal bool IsInGuard { get; set; }
+
+    /// <summary>The next request has to pass the <see cref="StandbyGuard"/>.</summary>
+    internal bool NeedsGuard { get; private set; }
+
+    /// <summary>
+    /// The relay has sent a request to a standby, whose response it must <see cref="InspectResponse"/>.
+    /// </summary>
+    internal bool IsRelaying => _relayedRetry is not null;
+
+    /// <summary>The client's standby is down or too far behind, so its response may never come.</summary>
+    internal bool IsStandbyUnusable =>
+        IsOnStandby && !Selector.UsesFollowerReads && (_standby!.Lag.Status.IsLagging || !_standby.IsHealthy);
+
+    /// <summary>The primary can run the request that the client's standby has.</summary>
+    internal bool CanFallBack =>
+        Selector.UsesFollowerReads
+            ? _selectedRequest == _session.Lease.RequestNumber && !_beginsBlock
+            : Transaction.CanFallBack;
+
+    /// <summary>The client's settings for its reads, as on the primary. A standby may have other defaults.</summary>
+    internal ReadSettings Settings
+    {
+        get
+        {
+            var (defaults, overrides) = (_primaryPool.Defaults, _session.Overrides);
+            if (_settingsSource.Defaults == defaults && _settingsSource.Overrides == overrides)
+                return _settings;
+
+            _settingsSource = (defaults, overrides);
+            return _settings = ReadSettings.From(defaults.WithAll(overrides), _primaryPool.Database.Name);
+        }
+    }
+
+    /// <summary>
+    /// Creates the route for a client. Null if all its requests go to the primary, or to the hosts of its entry.
+    /// </summary>
+    /// <param name="isNew">The client has just logged in, and has run nothing.</param>
+    internal static ReadRouter? Create(ClientSession session, bool isNew) =>
+        session.Pool!.Database.Config.Reads.Mode == ReadsMode.Off || session.Mode == PoolMode.Session
+            ? null
+            : new ReadRouter(session, isNew);
+
+    internal void UsePrimary() => NeedsPrimary = true;
+
+    internal void OnTransactionMoved() => MovedTransaction = null;
+
+    /// <summary>Lets the next request go to the client's standby.</summary>
+    internal void ApproveRequest() => (_approvedRequest, NeedsGuard) = (_session.Lease.RequestNumber, false);
+
+    /// <summary>Takes back the count of a request that gets another route.</summary>
+    internal void UndoCount(RouteReason route) => _poolReads.Record(_session.Reactor.Index, route, -1);
+
+    /// <summary>Sends the next request to the primary, because a standby cannot run it.</summary>
+    /// <param name="moved">Its transaction, if that has begun before it.</param>
+    internal void SendToPrimary(RouteReason reason, MovedTransaction? moved) =>
+        (_forcedReason, MovedTransaction) = (reason, moved);
+
+    /// <summary>Chooses a pool for the next request. False if the client must wait; it is woken to try again.</summary>
+    internal bool TrySelectPool()
+    {
+        var isEnabled = _primaryPool.Database.Config.Reads.Mode != ReadsMode.Off;
+        var route = !isEnabled
+            ? RouteReason.Write
+            : _forcedReason ?? (IsWaiting ? RouteReason.Standby : ClassifyNext());
+        TargetState? standby = null;
+        if (route == RouteReason.Standby || (route == RouteReason.Lag && !TryAcquirePrimarySlot()))
+        {
+            // A standby may come back while the client waits for its slot.
+            if (_awaitsPrimarySlot || (route == RouteReason.Lag && !IsWaiting))
+                Selector.Begin(takesSnapshot: true);
+            var found = Selector.Find(_standby, isMultiRead: _beginsBlock && Transaction.IsReadCommitted);
+            var awaitsSlot = found is (null, RouteReason.Lag) && !TryAcquirePrimarySlot();
+            if (found is null || awaitsSlot)
+                return BeginWait(awaitsSlot);
+            (standby, route) = found.Value;
+        }
+
+        EndWait();
+        _forcedReason = null;
+        // A statement that a standby has refused or not completed may be a write.
+        _isRead = route is RouteReason.ReadYourWrites or RouteReason.Lag;
+        _poolReads.Record(_session.Reactor.Index, route);
+        Pool = standby is null ? _primaryPool : JoinStandby(standby);
+        (_selectedRequest, _approvedRequest) = (MovedTransaction is null ? _session.Lease.RequestNumber : null, null);
+        return true;
+    }
+
+    /// <summary>Ends a wait in <see cref="TrySelectPool"/>, for whatever reason.</summary>
+    internal void EndWait()
+    {
+        if (_awaitsPrimarySlot)
+            _primaryPool.WaitingReads.Release();
+        IsWaiting = _awaitsPrimarySlot = false;
+    }
+
+    /// <summary>Forgets the next request, which is refused.</summary>
+    internal void CancelRequest()
+    {
+        EndWait();
+        ReleasePrimarySlot();
+        _forcedReason = null;
+    }
+
+    /// <summary>
+    /// The next request must be intercepted: because of its route, or because it is dcp that answers it. To be asked
+    /// about each request.
+    /// </summary>
+    /// <param name="input">The client's input, beginning with the request.</param>
+    /// <param name="isPlain">The request is a query with a plain text and no advisory lock.</param>
+    /// <param name="isAlone">No earlier message waits to be sent.</param>
+    internal bool BeginRequest(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain, bool isAlone)
+    {
+        NeedsGuard = false;
+        if (IsOnStandby)
+            return !isAlone || server.Replies.IsBusy || MustGuard(server, input) || !TryRelay(server, input, isPlain);
+        if (!_isRead)
+            _history.SetWriterSlot(Settings.SessionSlot, Selector.Now);
+
+        // If the server is in sync, this is the request that begins the transaction.
+        if (_undeclaredTransaction is not null && !server.Replies.IsInSync)
+        {
+            if (ReadClassifier.DeclaresReadOnly(_session, input))
+                return true;
+            _undeclaredTransaction = null;
+        }
+
+        return WalPositionRequest.Matches(ReadClassifier.GetFirstSql(_session, input));
+    }
+
+    /// <summary>
+    /// Holds the response of a standby until it is clear that it belongs to the client; then null. NeedInput: more of
+    /// it has to arrive. NeedServer: the standby has not run the request, which waits for the primary.
+    /// </summary>
+    internal RelayResult? InspectResponse(ServerConnection server)
+    {
+        // The response has already taken the fast path.
+        if (!server.Replies.IsBusy)
+        {
+            ClearRelayed();
+            return null;
+        }
+
+        // In a batch without its Sync, the server has only answered dcp's own queries.
+        if (server.Replies.IsBatchOpen)
+            return null;
+        var decision = _relayedRetry!.InspectResponse(server);
+        if (decision == RequestRetry.Decision.Wait)
+            return RelayResult.NeedInput;
+        if (decision == RequestRetry.Decision.Retry)
+            return _relayedRetry.RetryOnPrimary(server);
+        ClearRelayed();
+        return null;
+    }
+
+    /// <summary>Drops the copy of a request that the relay does not send, or whose server is gone.</summary>
+    internal void ClearRelayed()
+    {
+        _relayedRetry?.End();
+        _relayedRetry = null;
+    }
+
+    /// <summary>
+    /// True if the client's transaction is to leave the primary, because the next request declares it read-only.
+    /// Nothing has run in it. If no standby can be used now, it stays, as reads do.
+    /// </summary>
+    internal bool MustLeavePrimary(ServerConnection server)
+    {
+        if (_undeclaredTransaction is not { } start || server.Replies.Status != TransactionStatus.InTransaction)
+            return false;
+        _undeclaredTransaction = null;
+        UndoCount(RouteReason.Transaction);
+        Selector.Begin(takesSnapshot: false);
+        if (
+            Selector.Find(_standby, isMultiRead: start.IsRepeatableRead != true) is (null, var route)
+            && (route != RouteReason.Lag || TryAcquirePrimarySlot())
+        )
+        {
+            _poolReads.Record(_session.Reactor.Index, route);
+            _isRead = true;
+            return false;
+        }
+
+        // The next request sets the access mode.
+        start = start with { IsReadOnly = null };
+        Transaction.Adopt(start);
+        MovedTransaction = new MovedTransaction(start.Sql);
+        return true;
+    }
+
+    /// <summary>
+    /// True if the client waits in the queue of a standby that is no longer usable, and must choose again. Otherwise
+    /// the client is woken to check this again.
+    /// </summary>
+    internal bool MustLeaveQueue()
+    {
+        if (_session.Waiter.Failure is not null)
+        {
+            _session.Waiter.Failure = null;
+            Selector.Avoid(_standby!);
+            return true;
+        }
+
+        Selector.KeepMonitoring();
+        if (!Selector.IsUsable(_standby!) && Pool.TryCancelWait(_session.Waiter))
+            return true;
+        SchedulePoll(s_pollInterval * 10);
+        return false;
+    }
+
+    /// <summary>Handles the return or the loss of a server.</summary>
+    internal void OnLeaseEnded(ServerConnection server)
+    {
+        ClearRelayed();
+        ReleasePrimarySlot();
+        if (MovedTransaction is not null)
+        {
+            // The client's transaction is empty, so it has seen and written nothing there.
+            _history.SetWriterSlot(-1, Selector.Now);
+            return;
+        }
+
+        var (mayHaveWritten, now) = (!_isRead && !IsOnStandby, Selector.Now);
+        // The client may have set its name in this lease.
+        if (mayHaveWritten)
+            _history.SetWriterSlot(Settings.SessionSlot, now);
+        _history.OnLeaseEnded(
+            Selector.UsesFollowerReads && !IsOnStandby ? StandbyReads : server.TargetState,
+            mayHaveWritten,
+            now
+        );
+    }
+
+    /// <summary>Ends the use of standbys, because the client disconnects.</summary>
+    internal void End()
+    {
+        ClearRelayed();
+        CancelRequest();
+        _history.SetWriterSlot(-1, Selector.Now);
+        LeaveStandby();
+    }
+
+    /// <summary>The route that a request may have, according to its text.</summary>
+    private RouteReason ClassifyNext()
+    {
+        if (MovedTransaction is not null)
+        {
+            _beginsBlock = false;
+            Selector.Begin(takesSnapshot: false);
+            return RouteReason.Standby;
+        }
+
+        var route = ReadClassifier.Classify(_session, this, out _undeclaredTransaction, out _beginsBlock);
+        if (route != RouteReason.Standby)
+            return route;
+        if (_beginsBlock && !Selector.UsesFollowerReads)
+            Transaction.Inspect(_session.Connection.Input, TransactionStatus.Idle);
+        else
+            Transaction.OnSingleRead();
+        if (Transaction.NeedsPrimary)
+            return RouteReason.Function;
+        Selector.Begin(Transaction.TakesSnapshot);
+        return route;
+    }
+
+    /// <summary>The next request has arrived after the choice of its standby, or the server is new.</summary>
+    private bool MustGuard(ServerConnection server, ReadOnlySpan<byte> input)
+    {
+        var requestNumber = _session.Lease.RequestNumber;
+        if (Selector.UsesFollowerReads || _approvedRequest == requestNumber)
+            return false;
+        if (_selectedRequest == requestNumber)
+            return NeedsGuard = !server.IsLagVerified && Transaction.TakesSnapshot;
+        Transaction.Inspect(input, server.Replies.Status);
+        Selector.Begin(Transaction.TakesSnapshot);
+        return NeedsGuard = Transaction.TakesSnapshot || (Transaction.NeedsPrimary && Transaction.CanFallBack);
+    }
+
+    /// <summary>
+    /// Lets the relay send the next request to a standby, with a copy for the primary in case the standby does not
+    /// run it. False if the request must be intercepted, because dcp may refuse it or it has not arrived whole.
+    /// </summary>
+    private bool TryRelay(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain)
+    {
+        ClearRelayed();
+        var isQuery = input[0] == (byte)FrontendCode.Query;
+        // The first text of a transaction was searched when its route was chosen.
+        var isInTransaction = !server.Replies.IsInSync;
+        if (
+            isQuery
+            && (
+                !isPlain || (isInTransaction && WalPositionRequest.Matches(ReadClassifier.GetFirstSql(_session, input)))
+            )
+        )
+            return false;
+        var retry = _session.EnsureRetry();
+        if (!retry.TryBeginRead(server))
+            return false;
+        _relayedRetry = retry;
+        return true;
+    }
+
+    /// <summary>Lets the client wait, as it would in a pool's queue. Always false.</summary>
+    /// <param name="forPrimarySlot">It waits for a slot on the primary, which may take long.</param>
+    private bool BeginWait(bool forPrimarySlot)
+    {
+        if (!IsWaiting)
+        {
+            IsWaiting = true;
+            _session.State = ClientState.Waiting;
+            _session.Waiter.Begin(_session.RequestedAt = _session.Reactor.Now);
+            _session.BeginActivity(Activity.Queue);
+        }
+
+        if (forPrimarySlot && !_awaitsPrimarySlot)
+            _primaryPool.WaitingReads.TryAcquire();
+        else if (_awaitsPrimarySlot && !forPrimarySlot)
+            _primaryPool.WaitingReads.Release();
+        _awaitsPrimarySlot = forPrimarySlot;
+        if (forPrimarySlot)
+            SchedulePoll(s_pollInterval);
+        return false;
+    }
+
+    private void SchedulePoll(TimeSpan time)
+    {
+        if (_pollTimer is not { IsPending: true })
+            _pollTimer = _session.Reactor.Schedule(time, _session.Signal.Set);
+    }
+
+    /// <summary>
+    /// Acquires a slot among the reads on the primary. There is no limit if standbys can never be used.
+    /// </summary>
+    private bool TryAcquirePrimarySlot() =>
+        _hasPrimarySlot || Selector.IsLagUnavailable || (_hasPrimarySlot = _poolReads.TryAcquirePrimarySlot());
+
+    private Pool JoinStandby(TargetState standby)
+    {
+        if (ReferenceEquals(standby, _standby) && _standbyPool is { IsRemoved: false } pool)
+            return pool;
+        LeaveStandby();
+        _standby = standby;
+        standby.Lag.AddReader(1);
+        return _standbyPool = StandbyReads.Join(_primaryPool, standby);
+    }
+
+    private void LeaveStandby()
+    {
+        _standbyPool?.OnClientLeft();
+        _standby?.Lag.AddReader(-1);
+        (_standbyPool, _standby) = (null, null);
+    }
+
+    private void ReleasePrimarySlot()
+    {
+        if (_hasPrimarySlot)
+            _poolReads.PrimaryReadLimit.Release();
+        _hasPrimarySlot = false;
+    }
+}

@@ -1,0 +1,120 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Stands between a request and a server on a standby that the client already has. The request waits until the standby
+/// has the latest commits, or moves to the primary with its transaction, or is refused.
+/// </summary>
+internal static class StandbyGuard
+{
+    /// <summary>
+    /// Intercept: the request may be sent now. NeedServer: it waits for the primary. InTransaction: it was canceled.
+    /// SessionEnded: the session has ended.
+    /// </summary>
+    internal static async Task<RelayResult> RunAsync(ClientSession session, ServerConnection server, ReadRouter router)
+    {
+        var canFallBack = router.Transaction.CanFallBack;
+        if (canFallBack && router.Transaction.NeedsPrimary)
+            return FallBackToPrimary(session, router, RouteReason.Function);
+        session.BeginActivity(Activity.None);
+        session.Waiter.IsCancelRequested = false;
+        router.IsInGuard = true;
+        router.Selector.BeginCheck();
+        StandbyReadiness readiness;
+        while (
+            (readiness = router.Selector.Check(server, canFallBack)) == StandbyReadiness.CatchingUp
+            && !IsCanceled(session)
+        )
+        {
+            if (!await session.WaitForEventAsync())
+                return RelayResult.SessionEnded;
+        }
+
+        router.IsInGuard = false;
+        if (IsCanceled(session))
+            return await CancelAsync(session, server);
+        if (readiness == StandbyReadiness.Behind && canFallBack)
+            return FallBackToPrimary(session, router, RouteReason.ReadYourWrites);
+
+        // A transaction that has read stays where it is, even if that standby has fallen behind.
+        router.ApproveRequest();
+        return RelayResult.Intercept;
+    }
+
+    /// <summary>
+    /// The error for a statement that dcp refuses: one with an invalid setting of dcp's own, or one in a transaction
+    /// that cannot move, which a standby would run although it must not. Null for all others. Also applies to
+    /// statements on the primary.
+    /// </summary>
+    internal static ErrorFields? GetRejection(
+        ReadRouter router,
+        ServerConnection server,
+        ReadOnlySpan<byte> sql,
+        in SqlAnalysis analysis
+    )
+    {
+        if (server.Replies.Status == TransactionStatus.Failed)
+            return null;
+        if ((ReadSettings.GetRejection(sql) ?? WalPositionRequest.GetRejection(server, sql)) is { } rejection)
+            return rejection;
+        var usesAdvisoryLocks = analysis.HasAny(SqlTraits.UsesAdvisoryLock);
+        if (!router.IsOnStandby || (!usesAdvisoryLocks && (analysis.AllEffects & StateEffects.HeldCursors) == 0))
+            return null;
+        // The request is about to move.
+        if (router.NeedsGuard && router.CanFallBack)
+            return null;
+        router.UsePrimary();
+        return ErrorFields.Create(
+            "ERROR",
+            SqlState.FeatureNotSupported,
+            "cannot use advisory locks or cursors WITH HOLD in a read-only transaction on a standby",
+            usesAdvisoryLocks
+                ? "The lock would not block clients on the primary."
+                : "An open cursor would prevent writes.",
+            "Retry the transaction. It will run on the primary."
+        );
+    }
+
+    private static RelayResult FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
+    {
+        router.UndoCount(RouteReason.Standby);
+        router.SendToPrimary(reason, router.Transaction.Restart);
+        ClientLoop.RollBackAndRelease(session);
+        return RelayResult.NeedServer;
+    }
+
+    /// <summary>A request that has not arrived whole cannot be dropped, so the server gets it.</summary>
+    private static bool IsCanceled(ClientSession session) =>
+        session.Waiter.IsCancelRequested && RetryEligibility.GetFirstRequestLength(session.Connection.Input) > 0;
+
+    /// <summary>Drops the request, and lets its transaction fail as if the server had canceled it.</summary>
+    private static async Task<RelayResult> CancelAsync(ClientSession session, ServerConnection server)
+    {
+        session.Waiter.IsCancelRequested = false;
+        if (server.Replies.IsInSync && !session.RetainsServer)
+        {
+            ClientLoop.ReleaseServer(session);
+            ClientLoop.RejectRequest(session);
+            return RelayResult.NeedServer;
+        }
+
+        var status = server.Replies.IsInSync ? TransactionStatus.Idle : TransactionStatus.Failed;
+        if (!await TransactionReplay.TrySetStatusAsync(server, status))
+        {
+            session.Lease.Fail("lost while a request was canceled", null);
+            return RelayResult.SessionEnded;
+        }
+
+        var client = session.Connection;
+        session.StateTracker?.OnEvents(RelayEvents.Failed);
+        client.Consume(RetryEligibility.GetFirstRequestLength(client.Input));
+        session.Planner.ClearAnalysis();
+        BackendMessages.WriteErrorResponse(client, ClientLoop.CanceledError);
+        BackendMessages.WriteReadyForQuery(client, status);
+        client.Flush();
+        return status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
+    }
+}

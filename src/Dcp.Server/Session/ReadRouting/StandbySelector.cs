@@ -1,0 +1,257 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The state of a standby for one read.</summary>
+internal enum StandbyReadiness : byte
+{
+    /// <summary>The standby lacks a commit, and is not expected to have it in time.</summary>
+    Behind,
+
+    /// <summary>The standby may be ready after the next responses of the hosts.</summary>
+    CatchingUp,
+    Ready,
+}
+
+/// <summary>
+/// Finds a standby that has every commit which a read has to see, and lets the client wait a moment for one. Each need
+/// is a time: that of the read's arrival, or with reads_consistency=session that of the client's last write. One for
+/// each client with reads; on its reactor.
+/// </summary>
+internal sealed class StandbySelector(ClientSession session, ReadRouter router, ReadHistory history)
+{
+    /// <summary>
+    /// With session consistency, each read shows a client newer data, so a busy one would never reach a standby that
+    /// lags. Such a client waits for one once, for this time at most.
+    /// </summary>
+    private static readonly TimeSpan s_longWait = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The least time between such a wait and the client's last write, or its last wait.</summary>
+    private static readonly TimeSpan s_longWaitInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Time for which a standby is avoided after it has refused a login.</summary>
+    private static readonly TimeSpan s_avoidTime = TimeSpan.FromSeconds(2);
+
+    private readonly TargetSet _targets = session.Host.Pools.GetTargets(session.Pool!.Database);
+
+    /// <summary>
+    /// The arrival of the present request as a <see cref="LagMonitor.Now"/>, and as the reactor's time.
+    /// </summary>
+    private long _arrivedAt;
+    private long _waitStartedAt;
+
+    /// <summary>A time at which the client had its server, as a <see cref="LagMonitor.Now"/>.</summary>
+    private long _linkedAt;
+    private bool _takesSnapshot;
+    private bool _mayWaitLong;
+    private long _lastLongWaitAt = ReplayProgress.Never;
+    private TargetState? _avoided;
+    private long _avoidedUntil;
+
+    /// <summary>The reads go to any node of a CockroachDB cluster, and see the past.</summary>
+    internal bool UsesFollowerReads { get; } = session.Pool!.Database.Config.Dialect.HasFollowerReads;
+
+    /// <summary>The hosts refuse to report their positions, so no standby will become usable.</summary>
+    internal bool IsLagUnavailable => _targets.Lag.Monitor is { IsUnsupported: true };
+
+    /// <summary>The present time, for comparisons with WAL samples.</summary>
+    internal long Now => _targets.Lag.Monitor?.Now ?? session.Reactor.Clock.GetTimestamp();
+
+    private ReadsConfig Config => session.Pool!.Database.Config.Reads;
+
+    private bool IsStrongConsistency => Config.Consistency != ReadsConsistency.Session;
+
+    /// <summary>Lets the hosts be asked, because the client reads or may soon.</summary>
+    internal LagMonitor? KeepMonitoring() => _targets.Lag.EnsureMonitoring(session.Reactor.Now);
+
+    /// <summary>Records the arrival of a request.</summary>
+    /// <param name="takesSnapshot">False if it takes no snapshot, as a BEGIN.</param>
+    internal void Begin(bool takesSnapshot)
+    {
+        KeepMonitoring();
+        (_arrivedAt, _waitStartedAt, _takesSnapshot) = (Now, session.Reactor.Now, takesSnapshot);
+        _mayWaitLong =
+            !IsStrongConsistency
+            && Math.Max(history.LastWriteAt, _lastLongWaitAt) < _waitStartedAt - ToTicks(s_longWaitInterval);
+    }
+
+    /// <summary>Begins the wait of <see cref="Check"/>. The time in a pool's queue does not count.</summary>
+    internal void BeginCheck() => (_linkedAt, _waitStartedAt) = (Now, session.Reactor.Now);
+
+    internal void Avoid(TargetState standby) =>
+        (_avoided, _avoidedUntil) = (standby, session.Reactor.Now + ToTicks(s_avoidTime));
+
+    internal bool IsUsable(TargetState host) =>
+        (UsesFollowerReads || (host.Role is { InRecovery: true } && !host.Lag.Status.IsLagging))
+        && host.IsAvailable
+        && host.AvoidUntil <= session.Reactor.Now
+        && (!ReferenceEquals(host, _avoided) || session.Reactor.Now > _avoidedUntil);
+
+    /// <summary>
+    /// Finds the standby for the present request, or the reason why the primary has to run it. Null if the client has
+    /// to wait; it is woken to ask again.
+    /// </summary>
+    /// <param name="current">The standby of the client's last read.</param>
+    /// <param name="isMultiRead">More reads will follow on the same standby, and each has to wait for it.</param>
+    internal (TargetState? Standby, RouteReason Reason)? Find(TargetState? current, bool isMultiRead)
+    {
+        var (monitor, hosts) = (_targets.Lag.Monitor, _targets.Members);
+        var version = monitor?.Version ?? 0;
+        TargetState? ready = null,
+            preferred = null;
+        var (reason, maxWait) = (RouteReason.Lag, ToTicks(_mayWaitLong ? s_longWait : Config.CatchUpTimeout));
+        for (var i = 0; i < hosts.Count; i++)
+        {
+            var host = hosts[i];
+            if (IsOtherPrimary(host, monitor))
+                return (null, RouteReason.ReadYourWrites);
+            if (!IsUsable(host))
+                continue;
+            reason = RouteReason.ReadYourWrites;
+            if (isMultiRead && IsStrongConsistency && host.Lag.WalState?.IsSlow(session.Reactor.Now, maxWait) == true)
+                continue;
+            var readiness = UsesFollowerReads ? GetFollowerReadiness(host) : GetReadiness(host, monitor, maxWait);
+            if (readiness == StandbyReadiness.Ready && IsBetter(host, ready, current))
+                ready = host;
+            if (readiness != StandbyReadiness.Behind && IsBetter(host, preferred, current))
+                preferred = host;
+        }
+
+        // A read waits for its own standby even if another one is ready, so that the load stays even.
+        if (!ReferenceEquals(preferred, ready))
+        {
+            _lastLongWaitAt = _mayWaitLong ? session.Reactor.Now : _lastLongWaitAt;
+            var shortDeadline = _waitStartedAt + ToTicks(Config.CatchUpTimeout);
+            monitor!.RegisterWaiter(
+                session.Signal,
+                version,
+                session.Reactor.Now < shortDeadline ? shortDeadline : _waitStartedAt + maxWait
+            );
+            return null;
+        }
+
+        return ready is null ? (null, reason) : (ready, RouteReason.Standby);
+    }
+
+    /// <summary>
+    /// Checks the standby of a server that the client has. If the response is Soon, the client is woken.
+    /// </summary>
+    /// <param name="canFallBack">The primary can run the request instead. Otherwise it waits up to max_lag.</param>
+    internal StandbyReadiness Check(ServerConnection server, bool canFallBack)
+    {
+        if (_targets.Lag.Monitor is not { Version: var version } monitor || server.TargetState is not { } standby)
+            return StandbyReadiness.Behind;
+        var maxWait = ToTicks(canFallBack ? Config.CatchUpTimeout : Config.EffectiveMaxLag);
+        var readiness = standby.Lag.Status.IsLagging
+            ? StandbyReadiness.Behind
+            : GetReadiness(standby, monitor, maxWait);
+
+        // The replay may wait for this very transaction, and then each moment delays all readers.
+        var hasWaitedLong = session.Reactor.Now >= _waitStartedAt + ToTicks(Config.CatchUpTimeout);
+        if (readiness == StandbyReadiness.CatchingUp && hasWaitedLong && standby.Lag.WalState is { MayBeBlocked: true })
+            readiness = StandbyReadiness.Behind;
+
+        // The standby may have restarted with less data, which shows only in a response after the server's login.
+        if (readiness != StandbyReadiness.Behind && !server.IsLagVerified && standby.Lag.WalState is { } wal)
+        {
+            server.IsLagVerified =
+                wal.AnsweredPollAt > _linkedAt && wal.CaughtUpTo > GetRequiredTime(standby, wal, monitor, out _);
+            if (!server.IsLagVerified)
+                wal.RequestPollAfter(_linkedAt);
+            readiness =
+                server.IsLagVerified ? readiness
+                : session.Reactor.Now < _waitStartedAt + maxWait ? StandbyReadiness.CatchingUp
+                : StandbyReadiness.Behind;
+        }
+
+        if (readiness == StandbyReadiness.CatchingUp)
+            monitor.RegisterWaiter(session.Signal, version, _waitStartedAt + maxWait);
+        return readiness;
+    }
+
+    /// <summary>
+    /// The nearest standby is better, and then the one with fewer clients. A client stays if that is as even.
+    /// </summary>
+    private static bool IsBetter(TargetState host, TargetState? other, TargetState? current) =>
+        other is null
+        || (
+            host.Distance != other.Distance
+                ? host.Distance < other.Distance
+                : GetLoad(host, current) < GetLoad(other, current)
+        );
+
+    private static int GetLoad(TargetState host, TargetState? current) =>
+        (2 * host.Lag.ReaderCount) - (ReferenceEquals(host, current) ? 3 : 0);
+
+    /// <summary>
+    /// Writes go to this host, and the WAL samples are from another one. The next round changes that.
+    /// </summary>
+    private static bool IsOtherPrimary(TargetState host, LagMonitor? monitor) =>
+        monitor is { Primary: not null }
+        && host.Lag.WalState is not { IsPrimary: true }
+        && host is { Role.InRecovery: false, IsUp: true, ConsecutiveFailures: 0 };
+
+    private StandbyReadiness GetFollowerReadiness(TargetState host)
+    {
+        var needed = Math.Max(
+            history.GetLastWriteAt(router.Settings.SessionSlot, _arrivedAt),
+            history.GetLastSeenElsewhereAt(host)
+        );
+        return
+            router.Settings.MinPosition == 0
+            && router.StandbyReads.FollowerAge is { } age
+            && _arrivedAt - ToTicks(age) > needed
+            ? StandbyReadiness.Ready
+            : StandbyReadiness.Behind;
+    }
+
+    /// <summary>
+    /// Also asks the primary for a new WAL sample, if the standby needs one and may reach it in time.
+    /// </summary>
+    private StandbyReadiness GetReadiness(TargetState standby, LagMonitor? monitor, long maxWait)
+    {
+        if (monitor is null || standby.Lag.WalState is not { } wal)
+            return StandbyReadiness.Behind;
+        var (now, minPosition) = (session.Reactor.Now, router.Settings.MinPosition);
+        var needed = GetRequiredTime(standby, wal, monitor, out var requiredByWrites);
+        if (wal.CaughtUpTo > needed)
+            return minPosition <= wal.ReplayedLsn || minPosition <= monitor.Primary?.ReplayedLsn
+                ? StandbyReadiness.Ready
+                : StandbyReadiness.Behind;
+
+        // The long wait is only for a standby that has the client's own writes.
+        if (_mayWaitLong && wal.CaughtUpTo <= requiredByWrites)
+            maxWait = Math.Min(maxWait, ToTicks(Config.CatchUpTimeout));
+        if (now >= _waitStartedAt + maxWait || !wal.IsResponsive(now, maxWait) || wal.IsBehind(now, maxWait))
+            return StandbyReadiness.Behind;
+        if (monitor.SampledAt > needed)
+            return StandbyReadiness.CatchingUp;
+        if (monitor.Primary is not { } primary || !primary.IsResponsive(now, maxWait))
+            return StandbyReadiness.Behind;
+        primary.RequestPollAfter(needed);
+        return StandbyReadiness.CatchingUp;
+    }
+
+    /// <summary>The time before which the standby has to have every commit.</summary>
+    /// <param name="requiredByWrites">The same without the data that the client has only read.</param>
+    private long GetRequiredTime(TargetState standby, HostWalState wal, LagMonitor monitor, out long requiredByWrites)
+    {
+        var lastSampleAt = Math.Max(ReplayProgress.Never + 1, monitor.SampledAt) - 1;
+        if (router.Settings.MinPosition > wal.ReplayedLsn)
+            return requiredByWrites = _arrivedAt;
+        if (IsStrongConsistency)
+            return requiredByWrites = _takesSnapshot ? _arrivedAt : Math.Min(_arrivedAt, lastSampleAt);
+
+        // Without a primary there are no new WAL samples, and no new commits that dcp could know of.
+        var oldest = _arrivedAt - ToTicks(Config.EffectiveMaxLag);
+        requiredByWrites = Math.Max(
+            history.GetLastWriteAt(router.Settings.SessionSlot, _arrivedAt),
+            monitor.Primary is null ? Math.Min(oldest, lastSampleAt) : oldest
+        );
+        return Math.Max(requiredByWrites, history.GetLastSeenElsewhereAt(standby));
+    }
+
+    private long ToTicks(TimeSpan time) => session.Reactor.ToTicks(time);
+}

@@ -1,0 +1,209 @@
+using System.Text;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A client's transaction on a standby, and the next request. As long as the transaction has read nothing, it can
+/// begin again on the primary without a difference for the client. On the client's reactor.
+/// </summary>
+internal sealed class StandbyTransaction(ClientSession session)
+{
+    /// <summary>Limit of the SET LOCAL statements that are kept for a move, in bytes.</summary>
+    private const int MaxLocalsLength = 4096;
+
+    /// <summary>The transaction before the next request, and after it.</summary>
+    private State _before;
+    private State _after;
+
+    /// <summary>The value of <see cref="Lease.RequestNumber"/> for that request.</summary>
+    private int _requestNumber;
+    private TransactionStatus _status;
+
+    /// <summary>The client's parameters when the transaction had changed none.</summary>
+    private ParameterValues? _parameters;
+    private int _statementCount;
+    private bool _endsFirst;
+    private bool _hasEnded;
+
+    /// <summary>The request takes a new snapshot, which has to have the latest commits.</summary>
+    internal bool TakesSnapshot { get; private set; }
+
+    /// <summary>A standby may run the request with another result than the primary.</summary>
+    internal bool NeedsPrimary { get; private set; }
+
+    /// <summary>Each statement of the transaction takes a snapshot of its own.</summary>
+    internal bool IsReadCommitted => !(_after.Start.IsRepeatableRead ?? session.ReadRouter!.Settings.IsRepeatableRead);
+
+    /// <summary>The request can run on the primary instead, after <see cref="Restart"/>.</summary>
+    internal bool CanFallBack =>
+        !session.RetainsServer
+        && (
+            _status == TransactionStatus.Idle
+            || (
+                (_endsFirst ? !_before.LeavesState : !_before.IsTiedToHost && _status != TransactionStatus.Failed)
+                && _parameters!.Matches(session.Parameters)
+            )
+        );
+
+    /// <summary>
+    /// The way to begin the transaction again on another server; null if the request is outside of one.
+    /// </summary>
+    internal MovedTransaction? Restart =>
+        _status == TransactionStatus.Idle
+            ? null
+            : new MovedTransaction(_before.Start.Sql + (_endsFirst ? "" : _before.SetLocalSql), _status);
+
+    /// <summary>Records a single statement outside of a transaction block that is known to only read.</summary>
+    internal void OnSingleRead()
+    {
+        (_before, _after, _status) = (default, default, TransactionStatus.Idle);
+        (TakesSnapshot, NeedsPrimary) = (true, false);
+    }
+
+    /// <summary>Records a transaction that has begun like this, and comes from the primary.</summary>
+    internal void Adopt(TransactionStart start) =>
+        (_before, _requestNumber, _parameters) = (
+            new State { Start = start },
+            session.Lease.RequestNumber,
+            session.Parameters
+        );
+
+    /// <summary>Reads the next request, up to its Sync. It may be seen several times before it is sent.</summary>
+    internal void Inspect(ReadOnlySpan<byte> input, TransactionStatus status)
+    {
+        if (status == TransactionStatus.Idle)
+            _before = default;
+        else if (_requestNumber != session.Lease.RequestNumber)
+            _before = _after;
+        if (_before is { IsTiedToHost: false, SetLocalSql: null })
+            _parameters = session.Parameters;
+        (_after, _requestNumber, _status, _statementCount) = (_before, session.Lease.RequestNumber, status, 0);
+        TakesSnapshot = NeedsPrimary = _endsFirst = _hasEnded = false;
+        if (!TryInspectRequest(input))
+            OnUnknownSql();
+        TakesSnapshot &= status != TransactionStatus.Failed;
+    }
+
+    /// <summary>False if the rest of the request has not arrived.</summary>
+    private bool TryInspectRequest(ReadOnlySpan<byte> input)
+    {
+        ReadOnlySpan<byte> name = default,
+            parsed = default;
+        for (var rest = input; RetryEligibility.TryReadMessage(rest, out var type, out var body, out rest); )
+        {
+            if (type is FrontendCode.Query or FrontendCode.FunctionCall or FrontendCode.Sync)
+            {
+                if (type != FrontendCode.Sync)
+                    InspectSql(type == FrontendCode.Query ? body : default, isExecuted: true);
+                return true;
+            }
+
+            if (
+                type is not (FrontendCode.Parse or FrontendCode.Bind)
+                || !StatementHeader.TryRead(type, body, out var head)
+            )
+                continue;
+            if (type == FrontendCode.Parse)
+            {
+                name = head.Name;
+                InspectSql(parsed = body[head.NameEnd..], isExecuted: false);
+            }
+            else if (!parsed.IsEmpty && head.Name.SequenceEqual(name))
+            {
+                InspectSql(parsed, isExecuted: true);
+            }
+            else
+            {
+                InspectSql(
+                    parsed.IsEmpty || !head.Name.IsEmpty ? RequestSql.Get(session, type, body) : default,
+                    isExecuted: true
+                );
+            }
+        }
+
+        // A text that is too long to arrive whole is not proven to read.
+        NeedsPrimary |=
+            RequestPlanner.NeedsBody(input[0]) && !RetryEligibility.TryReadMessage(input, out _, out _, out _);
+        return false;
+    }
+
+    /// <param name="sql">Empty if the text is unknown.</param>
+    /// <param name="isExecuted">False if it is only prepared.</param>
+    private void InspectSql(ReadOnlySpan<byte> sql, bool isExecuted)
+    {
+        // After the end of a read-only transaction, anything may follow.
+        NeedsPrimary |= _hasEnded;
+        _statementCount += isExecuted ? 1 : 0;
+        if (sql.IsEmpty)
+        {
+            OnUnknownSql();
+            return;
+        }
+
+        var analysis = session.Planner.Analyze(sql);
+        var isHinted = session.ReadRouter!.Settings.WantsStandby == true;
+        NeedsPrimary |= analysis.NeedsPrimary(includeHostDependent: !isHinted);
+        if (!ReadRoutingScan.IsSelect(sql) && TryInspectControl(sql, analysis, isExecuted))
+            return;
+        var isOrdinary = analysis.HasAny(SqlTraits.Ordinary);
+        foreach (var step in analysis.Steps)
+            NeedsPrimary |= step.Kind == StepKind.End && !isOrdinary;
+
+        // SAVEPOINT, FETCH and SHOW take no snapshot.
+        var takesSnapshot = !isOrdinary || analysis.HasAny(SqlTraits.Dml | SqlTraits.Query);
+        // Preparing a statement only takes the snapshot that REPEATABLE READ keeps.
+        TakesSnapshot |= takesSnapshot && (IsReadCommitted ? isExecuted : !_after.HasSnapshot);
+        _after.HasSnapshot |= analysis.HasAny(SqlTraits.Query);
+        _after.IsTiedToHost |= isExecuted;
+        _after.LeavesState |= isExecuted && (analysis.AllEffects & ~StateEffects.Transient) != 0;
+    }
+
+    /// <summary>False unless the text only begins or ends the transaction, or sets something until its end.</summary>
+    private bool TryInspectControl(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, bool isExecuted)
+    {
+        if (TransactionStart.IsTransactionEnd(sql) && analysis.Steps is [{ Kind: StepKind.End }, ..])
+        {
+            _endsFirst |= isExecuted && _statementCount == 1;
+            _hasEnded |= isExecuted;
+            // AND CHAIN begins another one.
+            _after.HasSnapshot &= !isExecuted;
+            return analysis.HasAny(SqlTraits.Ordinary);
+        }
+
+        if ((TransactionStart.Parse(sql) ?? TransactionStart.ParseSet(sql)) is { } modes)
+        {
+            NeedsPrimary |= modes.IsSerializable || modes.IsReadOnly == false;
+            _after.Start = isExecuted ? _after.Start.With(modes) : _after.Start;
+            return true;
+        }
+
+        if (analysis.AllEffects != StateEffects.None || !TransactionStart.IsLocalSet(sql, out var statement))
+            return false;
+        if (!Ascii.IsValid(statement) || statement.Length + (_after.SetLocalSql?.Length ?? 0) > MaxLocalsLength)
+            return false;
+        if (isExecuted)
+            _after.SetLocalSql = $"{_after.SetLocalSql};{Encoding.ASCII.GetString(statement)}\n";
+        return true;
+    }
+
+    private void OnUnknownSql()
+    {
+        TakesSnapshot |= IsReadCommitted || !_after.HasSnapshot;
+        _after.IsTiedToHost = true;
+        _after.LeavesState |= _status != TransactionStatus.Failed;
+    }
+
+    /// <param name="SetLocalSql">Its SET LOCAL statements, each after a semicolon; null if there are none.</param>
+    /// <param name="IsTiedToHost">It has done something that cannot be repeated on another host.</param>
+    /// <param name="LeavesState">It has done something that its COMMIT keeps.</param>
+    private record struct State(
+        TransactionStart Start,
+        string? SetLocalSql,
+        bool IsTiedToHost,
+        bool HasSnapshot,
+        bool LeavesState
+    );
+}

@@ -1,0 +1,70 @@
+using System.Buffers;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// <c>SHOW dcp.position</c>: the position in the primary's log that another client needs to see what this one has
+/// written (<c>SET dcp.min_position</c>). The primary is asked for it in words of its own.
+/// </summary>
+internal static class WalPositionRequest
+{
+    internal const string Setting = "dcp.position";
+
+    private static ReadOnlySpan<byte> Sql =>
+        "SELECT pg_catalog.pg_current_wal_insert_lsn()::pg_catalog.text AS \"dcp.position\""u8;
+
+    internal static bool Matches(ReadOnlySpan<byte> sql)
+    {
+        // Nearly all texts begin with another word.
+        if (sql.Length > 1 && (sql[0] | 0x20) is >= 'a' and <= 'z' && (sql[1] | 0x20) != 'h')
+            return false;
+        SqlLexer reader = new(sql);
+        return reader.Read()
+            && reader.Is("show"u8)
+            && reader.Read()
+            && reader.IsNamed("dcp"u8)
+            && reader.Read()
+            && reader.IsSymbol('.')
+            && reader.Read()
+            && reader.IsNamed("position"u8);
+    }
+
+    /// <summary>
+    /// The error for this request in a transaction, whose writes have no position yet; null for all other texts.
+    /// </summary>
+    internal static ErrorFields? GetRejection(ServerConnection server, ReadOnlySpan<byte> sql) =>
+        server.Replies.Status == TransactionStatus.InTransaction && Matches(sql)
+            ? ErrorFields.Create(
+                "ERROR",
+                SqlState.ActiveTransaction,
+                $"SHOW {Setting} cannot run inside a transaction block",
+                "A transaction's writes have no WAL position until it commits."
+            )
+            : null;
+
+    /// <summary>Replaces the next request if it asks for the position.</summary>
+    internal static bool TryReplace(ClientSession session, ServerConnection server)
+    {
+        var client = session.Connection;
+        if (
+            !server.Replies.IsInSync
+            || !server.Dialect.HasStandbys
+            || !RetryEligibility.TryReadMessage(client.Input, out var type, out var body, out var rest)
+            || type is not (FrontendCode.Query or FrontendCode.Parse)
+            || !Matches(RequestSql.Get(session, type, body))
+        )
+            return false;
+        ArrayBufferWriter<byte> replacement = new();
+        if (type == FrontendCode.Query)
+            FrontendMessages.WriteQuery(replacement, Sql);
+        else
+            FrontendMessages.WriteParse(replacement, body[..body.IndexOf((byte)0)], [.. Sql, 0, 0, 0]);
+        client.Consume(client.Input.Length - rest.Length);
+        client.PrependInput(replacement.WrittenSpan);
+        session.Planner.ClearAnalysis();
+        return true;
+    }
+}

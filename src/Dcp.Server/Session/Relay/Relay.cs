@@ -1,0 +1,138 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Passes bytes between a client and its server, both ways, as far as possible without waiting. Relayed and intercepted
+/// requests both use it.
+/// </summary>
+internal static class Relay
+{
+    /// <summary>Passes the client's input to its server.</summary>
+    /// <param name="isIntercepted">Only one request is sent, and the server is quiet before it.</param>
+    internal static RelayResult ToServer(ClientSession session, bool isIntercepted)
+    {
+        var server = session.Lease.Server!;
+        var client = session.Connection;
+        // During SUSPEND, a message that has begun is still sent to its end.
+        if (server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages))
+            return RelayResult.NeedInput;
+        // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
+        if (session.Lease.BlocksNextRequest)
+            return RelayResult.NeedResponses;
+
+        var before = client.Input.Length;
+        var wasBusy = server.Replies.IsBusy;
+        var timer = session.Lease.StatementTimer;
+        timer?.OnClientInput(client.Input, isServerIdle: !wasBusy);
+        var result = session.ToServer.Run(client, server, session.TrackedStatements, session.Planner, isIntercepted);
+        session.Counters.Received += before - client.Input.Length;
+        timer?.OnBytesSent(before - client.Input.Length);
+        if (session.Lease.PrependedSync is { } prepended && before != client.Input.Length)
+        {
+            // Nothing has been flushed, and the error closes the server.
+            if (!prepended.IsSent)
+                throw new InvalidOperationException("A request must not run without its client's settings.");
+
+            prepended.OnBytesSent(before - client.Input.Length);
+        }
+
+        if (!isIntercepted && before != client.Input.Length)
+            session.RecordingRetry?.StopRecording();
+        server.Connection!.Flush();
+        if (!wasBusy && server.Replies.IsBusy)
+            session.Lease.OnQueryStarted();
+        switch (result)
+        {
+            case RelayResult.Terminated:
+                session.Finish("client close request");
+                return RelayResult.SessionEnded;
+            case RelayResult.BadLength:
+                session.Finish("invalid message length");
+                return RelayResult.SessionEnded;
+            case RelayResult.ClientViolation:
+                session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
+                return RelayResult.SessionEnded;
+            default:
+                return result;
+        }
+    }
+
+    /// <summary>
+    /// Passes the server's input to its client. NeedServer: a standby has not run the request, which waits for the
+    /// primary.
+    /// </summary>
+    /// <inheritdoc cref="ServerRelay.Run"/>
+    internal static RelayResult ToClient(ClientSession session, bool isIntercepted)
+    {
+        var client = session.Connection;
+        var relay = session.ToClient;
+        session.Lease.StatementTimer?.OnServerInput(client.IsCongested);
+        if (
+            client.IsCongested
+            || (session.Host.IsSuspended && relay.CanInsertMessage)
+            || session.Lease.PrependedSync is { IsSent: true }
+        )
+            return RelayResult.NeedInput;
+        var lease = session.Lease;
+        var server = lease.Server!;
+        if (session.ReadRouter is { IsRelaying: true } router && router.InspectResponse(server) is { } routerResult)
+            return routerResult;
+        var result = RelayResult.InSync;
+        if (!lease.AwaitsNotification || server.Replies.IsBusy)
+        {
+            var before = server.Connection!.Input.Length;
+            result = relay.Run(server, client, session.Statements, isIntercepted);
+            session.Counters.Sent += before - server.Connection.Input.Length;
+            if (relay.QueryCount > 0)
+                lease.OnQueriesCompleted(relay.QueryCount, relay.TransactionCount);
+            if (!isIntercepted)
+                ApplyEvents(session, server);
+        }
+
+        result = ForwardNotifications(session, result);
+        client.Flush();
+        switch (result)
+        {
+            case RelayResult.ServerViolation:
+                session.Fail(SqlState.ProtocolViolation, relay.Violation!);
+                return RelayResult.SessionEnded;
+            case RelayResult.NeedInput when !server.Connection!.IsAlive:
+                // The server's last messages were passed on. An error is added only if they did not end with one.
+                if (relay.CanInsertMessage && !relay.EndedWithError)
+                    session.Fail(server.ConnectionLostError);
+                session.Finish(server.ConnectionLostError.Message);
+                return RelayResult.SessionEnded;
+            default:
+                return result;
+        }
+    }
+
+    /// <summary>
+    /// Handles notifications that follow directly after the server is in sync. If one is incomplete, the result is
+    /// NeedInput until the rest has arrived, so that no other client gets the server with part of a message.
+    /// </summary>
+    internal static RelayResult ForwardNotifications(ClientSession session, RelayResult result)
+    {
+        var lease = session.Lease;
+        lease.AwaitsNotification =
+            result == RelayResult.InSync
+            && !lease.Server!.Connection!.Input.IsEmpty
+            && !session.ToClient.TryForwardNotifications(lease.Server, session.Connection);
+        return lease.AwaitsNotification ? RelayResult.NeedInput : result;
+    }
+
+    /// <summary>Passes on the changes that the server has reported to the types that track them.</summary>
+    internal static RelayEvents ApplyEvents(ClientSession session, ServerConnection server)
+    {
+        var events = session.ToClient.TakeEvents();
+        if (events == RelayEvents.None)
+            return events;
+        session.Lease.HasFailedSinceSync |=
+            session.Lease.ParametersBeforeSync is not null && (events & RelayEvents.Failed) != 0;
+        session.StateTracker?.OnEvents(events);
+        session.StartupDefaults?.OnEvents(events);
+        return events;
+    }
+}

@@ -1,0 +1,41 @@
+using Dcp.Net;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A relay's position in its input. Bytes that pass are written late, so that many messages need only one write.
+/// </summary>
+/// <param name="output">Null while a client has no server; nothing may pass then.</param>
+internal ref struct RelayCursor(ReadOnlySpan<byte> input, Connection? output)
+{
+    private readonly ReadOnlySpan<byte> _input = input;
+
+    /// <summary>Bytes before this offset have been written or dropped.</summary>
+    private int _written;
+
+    /// <summary>The number of bytes that have been read.</summary>
+    internal int Position { get; private set; }
+
+    internal readonly bool HasMore => Position < _input.Length;
+
+    internal readonly ReadOnlySpan<byte> Remaining => _input[Position..];
+
+    /// <summary>Reads bytes that go to the output as they are.</summary>
+    internal void Forward(int count) => Position += count;
+
+    /// <summary>Reads bytes that the output does not get. Flushes the bytes before them.</summary>
+    internal void Drop(int count)
+    {
+        Flush();
+        _written = Position += count;
+    }
+
+    /// <summary>Writes the bytes that have passed. Call it before writing anything else to the output.</summary>
+    internal void Flush()
+    {
+        if (_written == Position)
+            return;
+        output!.Write(_input[_written..Position]);
+        _written = Position;
+    }
+}

@@ -1,0 +1,47 @@
+namespace Dcp.Server.Session;
+
+/// <summary>The reason why a relay stopped.</summary>
+internal enum RelayResult : byte
+{
+    /// <summary>All input was handled.</summary>
+    NeedInput,
+
+    /// <summary>The input begins with a request, and the client has no server.</summary>
+    NeedServer,
+
+    /// <summary>The input begins with a message whose meaning depends on responses that have not arrived yet.</summary>
+    NeedResponses,
+
+    /// <summary>
+    /// The input begins with a request that needs a quiet server for itself: an <see
+    /// cref="Session.InterceptedRequest"/>.
+    /// </summary>
+    Intercept,
+
+    /// <summary>The intercepted request is answered, but the client has not been told of its end.</summary>
+    ResponseComplete,
+
+    /// <summary>The Sync of refused requests has arrived, and ReadyForQuery is due.</summary>
+    Rejected,
+
+    /// <summary>The server has no pending replies and is outside a transaction.</summary>
+    InSync,
+
+    /// <summary>The server has no pending replies and is in a transaction.</summary>
+    InTransaction,
+
+    /// <summary>The client has sent Terminate.</summary>
+    Terminated,
+
+    /// <summary>The client has sent a message that the protocol does not allow here.</summary>
+    ClientViolation,
+
+    /// <summary>The client has sent a message with an invalid length.</summary>
+    BadLength,
+
+    /// <summary>The server has sent a reply that matches no request.</summary>
+    ServerViolation,
+
+    /// <summary>The session has ended, and its reason is set.</summary>
+    SessionEnded,
+}

@@ -1,0 +1,116 @@
+using System.Buffers.Binary;
+using System.Text;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Reads and drops the responses for a client that has disconnected, and keeps dcp's record of the server true. On the
+/// server's reactor.
+/// </summary>
+internal sealed class ResponseDrainer(ServerConnection server)
+{
+    /// <summary>Longest message that is read whole, in bytes.</summary>
+    private const int MaxBufferedLength = 16 * 1024;
+
+    /// <summary>The number of bytes that are missing of a long message.</summary>
+    private int _remainingBytes;
+
+    /// <summary>
+    /// The responses cannot be followed to their end, so only the end of the connection shows that the server is done.
+    /// </summary>
+    internal bool IsOutOfSync { get; set; }
+
+    /// <summary>The server has done something that a reset does not undo, or that dcp's records miss.</summary>
+    internal bool IsTainted { get; set; }
+
+    /// <summary>The number of bytes dropped so far.</summary>
+    internal long DroppedBytes { get; private set; }
+
+    /// <summary>The number of requests that the server has finished.</summary>
+    internal int FinishedCount { get; private set; }
+
+    /// <summary>The server has answered everything.</summary>
+    internal bool IsComplete => !IsOutOfSync && _remainingBytes == 0 && server.CanRunQuery;
+
+    /// <summary>Handles all input that has arrived.</summary>
+    internal void Drain()
+    {
+        var (connection, replies) = (server.Connection!, server.Replies);
+        while (true)
+        {
+            while (!IsOutOfSync && server.PendingPrependedResponses == 0 && replies.TryDequeueSynthetic(out _)) { }
+            // Such a server waits for its client. A Sync from dcp would commit a batch that the client has not ended.
+            IsOutOfSync |= replies.IsBatchOpen || replies.IsIgnoringRequests || replies.NeedsResync;
+            var input = connection.Input;
+            var count =
+                IsOutOfSync ? input.Length
+                : _remainingBytes > 0 ? Skip(input.Length)
+                : ReadMessage(input);
+            if (count == 0)
+                return;
+            connection.Consume(count);
+            DroppedBytes += count;
+        }
+    }
+
+    private int Skip(int available)
+    {
+        var count = Math.Min(_remainingBytes, available);
+        _remainingBytes -= count;
+        return count;
+    }
+
+    /// <summary>Reads a message, or the header of a long one. Returns the number of bytes used.</summary>
+    private int ReadMessage(ReadOnlySpan<byte> input)
+    {
+        if (input.Length < MessageScanner.HeaderSize)
+            return 0;
+        var length = (long)BinaryPrimitives.ReadInt32BigEndian(input[1..]) - 4;
+        var bufferedLength = length is >= 0 and <= MaxBufferedLength ? (int)length : 0;
+        if (input.Length < MessageScanner.HeaderSize + bufferedLength)
+            return 0;
+        IsOutOfSync =
+            length < 0 || !Receive((BackendCode)input[0], input.Slice(MessageScanner.HeaderSize, bufferedLength));
+        _remainingBytes = IsOutOfSync ? 0 : (int)length - bufferedLength;
+        return MessageScanner.HeaderSize + bufferedLength;
+    }
+
+    /// <summary>Handles a message. False if it answers no request.</summary>
+    /// <param name="body">Empty if it is too long to be read.</param>
+    private bool Receive(BackendCode code, ReadOnlySpan<byte> body)
+    {
+        if (server.PendingPrependedResponses > 0 && code != BackendCode.ParameterStatus)
+            return server.TrySkipPrependedResponse(code);
+
+        switch (code)
+        {
+            case BackendCode.ReadyForQuery:
+                FinishedCount++;
+                return body.Length == 1 && server.Replies.OnReadyForQuery((TransactionStatus)body[0]);
+            // Only the last request is known to be empty: see AbandonedServer.SendEndMarker.
+            case BackendCode.EmptyQueryResponse when server.Replies.Count > 1:
+                return false;
+            case BackendCode.ParameterStatus:
+                if (!ParameterStatusMessage.TryParse(body, out var status))
+                    return false;
+                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+                break;
+            case BackendCode.ErrorResponse:
+                server.HasSentShutdown = ShutdownError.Matches(body);
+                break;
+            case BackendCode.CommandComplete when CommandTag.ChangesSchema(body):
+                IsTainted = true;
+                server.Pool.Database.Schema.ScheduleRefresh();
+                break;
+            case BackendCode.CommandComplete:
+                IsTainted |= CommandTag.DeallocatesAll(body) || CommandTag.IsDeallocate(body);
+                break;
+        }
+
+        if (server.Replies.First == Request.Describe)
+            server.Replies.OnDescription(code, body, null);
+        return server.Replies.OnResponse(code);
+    }
+}

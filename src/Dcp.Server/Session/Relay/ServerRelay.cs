@@ -1,0 +1,472 @@
+using System.Buffers.Binary;
+using System.Text;
+using Dcp.Net;
+using Dcp.Server.Notifications;
+using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The path from a server to its client. Forwards in bulk, checks each reply against those that the server owes,
+/// follows the parameters that it reports, and stops when the server is in sync. Does no IO of its own. One for each
+/// client session; between messages whenever the client has no server.
+/// </summary>
+internal sealed class ServerRelay(ClientSession session) : IDisposable
+{
+    /// <summary>
+    /// Longest message that is read whole, in bytes. The description of a row with 1,600 columns is shorter.
+    /// </summary>
+    private const int MaxBufferedLength = 64 * 1024;
+
+    /// <summary>Created for the first message that arrives in pieces and has to be read whole.</summary>
+    private MessageAssembler? _assembler;
+    private MessageScanner _scanner = new(int.MaxValue);
+    private bool _isBuffering;
+
+    /// <summary>
+    /// The last message goes to the client unchanged. False if it answers dcp itself, or has to be rewritten.
+    /// </summary>
+    private bool _shouldForward;
+    private bool _isIntercepted;
+
+    /// <summary>The present ReadyForQuery has to follow the parameters that the client's request has changed.</summary>
+    private bool _mustSendParameters;
+    private StatementRelay? _statements;
+
+    /// <summary>The request that the last error answers.</summary>
+    private PendingRequest _failedRequest;
+    private RelayEvents _events;
+    private List<KeyValuePair<string, string>>? _pendingServerInfo;
+
+    /// <summary>The present transaction has changed the schema.</summary>
+    private bool _hasChangedSchema;
+
+    internal bool HasChangedSchema => _hasChangedSchema;
+
+    /// <summary>The process id that the client was given at its login.</summary>
+    internal int ClientProcessId { get; set; }
+
+    /// <summary>The server's error, after <see cref="RelayResult.ServerViolation"/>.</summary>
+    internal string? Violation { get; private set; }
+
+    /// <summary>
+    /// The number of ReadyForQuery messages in the last run, and how many of them ended a transaction.
+    /// </summary>
+    internal int QueryCount { get; private set; }
+
+    internal int TransactionCount { get; private set; }
+
+    /// <summary>The value of is_superuser that the client was told, which depends on its role.</summary>
+    internal string? ReportedSuperuser { get; set; }
+
+    /// <summary>The client was last told that it is connected to a standby.</summary>
+    internal bool IsReportedStandby { get; set; }
+
+    /// <summary>
+    /// The client was told that it is connected to a primary, but a write was refused because all hosts are now
+    /// standbys.
+    /// </summary>
+    internal bool SawPrimaryDemoted { get; private set; }
+
+    /// <summary>
+    /// Information about the server that arrived during an intercepted request and the client was not told yet.
+    /// </summary>
+    internal IReadOnlyList<KeyValuePair<string, string>> TakeServerInfo()
+    {
+        var serverInfo = (IReadOnlyList<KeyValuePair<string, string>>?)_pendingServerInfo ?? [];
+        _pendingServerInfo = null;
+        return serverInfo;
+    }
+
+    /// <summary>Counts rows and errors; null unless that is wanted.</summary>
+    internal StatementTimer? StatementTimer { get; set; }
+
+    /// <summary>The last message to the client was an error of the server.</summary>
+    internal bool EndedWithError { get; private set; }
+
+    /// <summary>All messages of the server that were begun have been dealt with.</summary>
+    internal bool IsBetweenMessages => _scanner.AtBoundary && !_isBuffering;
+
+    /// <summary>The client's stream is between two messages, so dcp can insert one of its own.</summary>
+    internal bool CanInsertMessage { get; private set; } = true;
+
+    /// <summary>The changes reported since the last call.</summary>
+    internal RelayEvents TakeEvents()
+    {
+        var events = _events;
+        _events = RelayEvents.None;
+        return events;
+    }
+
+    /// <summary>
+    /// Handles as much of the server's input as possible, up to the point where the server is in sync.
+    /// </summary>
+    /// <param name="isIntercepted">The client is not told of changed parameters or the end of the request. The
+    /// <see cref="InterceptedRequest"/> does that.</param>
+    internal RelayResult Run(ServerConnection server, Connection client, StatementRelay? statements, bool isIntercepted)
+    {
+        QueryCount = TransactionCount = 0;
+        _statements = statements;
+        _isIntercepted = isIntercepted;
+        RelayCursor cursor = new(server.Connection!.Input, client);
+        var result = RelayResult.NeedInput;
+        if (server.Replies.HasSyntheticReply)
+            WriteSyntheticReplies(server, client, ref cursor);
+        while (result == RelayResult.NeedInput && (cursor.HasMore || IsInEmptyMessage))
+        {
+            var rest = cursor.Remaining;
+            if (_scanner.TryReadComplete(rest, out var total))
+            {
+                var body = rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength);
+                result = HandleMessage(server, (BackendCode)_scanner.Type, body);
+                if (result == RelayResult.ServerViolation)
+                    break;
+                if (_shouldForward)
+                {
+                    cursor.Forward(total);
+                }
+                else
+                {
+                    cursor.Drop(total);
+                    Rewrite(server, client, (BackendCode)_scanner.Type, body);
+                }
+            }
+            else
+            {
+                result = HandlePartialMessage(server, client, ref cursor);
+            }
+
+            if (server.Replies.HasSyntheticReply)
+                WriteSyntheticReplies(server, client, ref cursor);
+        }
+
+        cursor.Flush();
+        server.Connection.Consume(cursor.Position);
+        return result;
+    }
+
+    /// <summary>Handles notifications of a server that is in sync. False if one is incomplete.</summary>
+    internal bool TryForwardNotifications(ServerConnection server, Connection client) =>
+        AsyncMessages.TryDrainNotifications(
+            server,
+            server.OnNotification ?? (body => ForwardNotification(server, client, body))
+        );
+
+    /// <summary>
+    /// Tracks bytes that go to the client unread, only to know where messages end, for <see cref="CanInsertMessage"/>.
+    /// </summary>
+    internal void TrackBoundaries(ReadOnlySpan<byte> bytes)
+    {
+        while (!bytes.IsEmpty || IsInEmptyMessage)
+        {
+            if (_scanner.Next(bytes, out var consumed) == ScanResult.BadLength)
+                break;
+            bytes = bytes[consumed..];
+        }
+
+        CanInsertMessage = _scanner.AtBoundary;
+    }
+
+    private void ForwardNotification(ServerConnection server, Connection client, ReadOnlySpan<byte> body) =>
+        client.Write(SharedNotification.BuildClientMessage(body, ClientProcessId, server.ProcessId));
+
+    public void Dispose() => _assembler?.Dispose();
+
+    private bool IsInEmptyMessage =>
+        !_scanner.AtBoundary && _scanner.HeaderFilled == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
+
+    private RelayResult HandlePartialMessage(ServerConnection server, Connection client, ref RelayCursor cursor)
+    {
+        var result = _scanner.Next(cursor.Remaining, out var consumed);
+        switch (result)
+        {
+            case ScanResult.BadLength:
+                Violation = "invalid message length from server";
+                return RelayResult.ServerViolation;
+            case ScanResult.NeedHeader:
+                cursor.Drop(consumed);
+                return RelayResult.NeedInput;
+            case ScanResult.Header:
+                cursor.Drop(consumed);
+                var code = (BackendCode)_scanner.Type;
+                _isBuffering =
+                    MustBuffer(server, code, _scanner.BodyLength)
+                    && (_assembler ??= new MessageAssembler(MaxBufferedLength)).Begin(_scanner.BodyLength)
+                        == AssembleResult.NeedMore;
+                if (_isBuffering)
+                    return RelayResult.NeedInput;
+                var next = HandleMessage(server, code, default);
+                if (next == RelayResult.ServerViolation)
+                    return next;
+                if (_shouldForward)
+                    client.Write(_scanner.Header);
+                CanInsertMessage = false;
+                return next;
+            default:
+                if (result == ScanResult.Complete)
+                    CanInsertMessage = true;
+                var part = cursor.Remaining[..consumed];
+                // If the beginning of a message was not for the client, its rest is not either.
+                if (_isBuffering || !_shouldForward)
+                    cursor.Drop(consumed);
+                else
+                    cursor.Forward(consumed);
+                if (!_isBuffering)
+                    return RelayResult.NeedInput;
+                return BufferPart(server, client, part);
+        }
+    }
+
+    private RelayResult BufferPart(ServerConnection server, Connection client, ReadOnlySpan<byte> part)
+    {
+        var header = _scanner.Header;
+        if (_assembler!.Add(part, out var body) != AssembleResult.Message)
+            return RelayResult.NeedInput;
+        _isBuffering = false;
+        var step = HandleMessage(server, (BackendCode)_scanner.Type, body);
+        if (_shouldForward)
+        {
+            client.Write(header);
+            client.Write(body);
+        }
+        else
+        {
+            Rewrite(server, client, (BackendCode)_scanner.Type, body);
+        }
+
+        _assembler!.Reset();
+        return step;
+    }
+
+    private static bool MustBuffer(ServerConnection server, BackendCode code, int length) =>
+        code switch
+        {
+            BackendCode.ReadyForQuery or BackendCode.ParameterStatus => true,
+            BackendCode.CommandComplete => length <= CommandTag.MaxLength,
+            BackendCode.ErrorResponse => NeedsErrorRewrite(server.Replies.FirstPending),
+            BackendCode.NotificationResponse => true,
+            BackendCode.RowDescription or BackendCode.ParameterDescription => server.Replies.HasRewrittenReply
+                || server.Replies.First == Request.Describe,
+            BackendCode.DataRow => server.Replies.HasRewrittenReply,
+            _ => false,
+        };
+
+    /// <summary>An error for this request has to be rewritten.</summary>
+    private static bool NeedsErrorRewrite(in PendingRequest request) =>
+        request is { ClientStatement: not null, Statement: not null } or { ResponseRewriter: not null };
+
+    private RelayResult HandleMessage(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
+    {
+        _shouldForward = true;
+        switch (code)
+        {
+            case BackendCode.ReadyForQuery:
+                return HandleReadyForQuery(server, body);
+            case BackendCode.ParameterStatus:
+                HandleParameterStatus(server, body);
+                return RelayResult.NeedInput;
+            case BackendCode.NotificationResponse when !body.IsEmpty:
+                _shouldForward = false;
+                return RelayResult.NeedInput;
+            case BackendCode.CommandComplete when body.Length is > 0 and <= CommandTag.MaxLength:
+                HandleCommandComplete(server, body);
+                goto default;
+            default:
+                return HandleResponse(server, code, body);
+        }
+    }
+
+    private RelayResult HandleResponse(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
+    {
+        EndedWithError = code == BackendCode.ErrorResponse;
+        if (EndedWithError)
+        {
+            _events |= RelayEvents.Failed;
+            StatementTimer?.OnError(body);
+            _failedRequest = server.Replies.FirstPending;
+            server.HasSentShutdown = ShutdownError.Matches(body);
+            SawPrimaryDemoted |=
+                server.InRecovery == true && !IsReportedStandby && Demotion.IsIndicatedBy(server, body);
+        }
+        else if (_failedRequest.Request != Request.None)
+        {
+            _failedRequest = default;
+        }
+
+        if (server.Replies.First == Request.Describe)
+            server.Replies.OnDescription(code, body, _statements?.ClientStatements);
+        if (!server.Replies.OnResponse(code))
+        {
+            Violation = code is >= (BackendCode)'!' and <= (BackendCode)'~'
+                ? $"unexpected message '{(char)code}' from server"
+                : $"unexpected message of type {(byte)code} from server";
+            return RelayResult.ServerViolation;
+        }
+
+        _shouldForward =
+            !server.Replies.WasInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
+        if (server.Replies.HasRewrittenReply && _shouldForward && server.Replies.FirstRewriter is { } rewriter)
+            _shouldForward = !rewriter.ShouldHide(code, body);
+        return RelayResult.NeedInput;
+    }
+
+    private void HandleCommandComplete(ServerConnection server, ReadOnlySpan<byte> tag)
+    {
+        if (CommandTag.IsRowCount(tag))
+        {
+            StatementTimer?.OnCommandComplete(tag);
+            return;
+        }
+
+        if (CommandTag.IsDeallocate(tag))
+            server.Replies.OnDeallocatedOne();
+        if (CommandTag.IsDiscardAll(tag))
+            _events |= RelayEvents.DiscardedAll;
+        else if (CommandTag.IsReset(tag))
+            _events |= RelayEvents.Reset;
+        else if (CommandTag.IsSet(tag))
+            _events |= RelayEvents.Set;
+        else if (CommandTag.IsCommit(tag))
+            _events |= RelayEvents.Committed;
+        else if (CommandTag.IsRollback(tag))
+            _events |= RelayEvents.RolledBack;
+        else if (tag.SequenceEqual("LOAD\0"u8))
+            _events |= RelayEvents.LibraryLoaded;
+        // Where settings are tracked, they are captured before another client gets the server.
+        if (session.StateTracker is null && CommandTag.ResetsSettings(tag))
+            server.InvalidateUnreported();
+        if (CommandTag.DeallocatesAll(tag))
+        {
+            server.Replies.OnDeallocatedAll(_statements?.ClientStatements);
+            _statements?.Aliases?.OnDeallocateAll(server);
+        }
+
+        if (CommandTag.ChangesSchema(tag))
+        {
+            _events |= RelayEvents.SchemaChanged;
+
+            _hasChangedSchema = true;
+        }
+
+        // Statements prepared since then may refer to a table or type that was rolled back.
+        if (CommandTag.MayChangeResultTypes(tag) || (_hasChangedSchema && CommandTag.IsRollback(tag)))
+            _statements?.OnSchemaChanged();
+    }
+
+    /// <summary>
+    /// Sends the responses that dcp gives itself, when their turn has come, before the server's next reply.
+    /// </summary>
+    private void WriteSyntheticReplies(ServerConnection server, Connection client, ref RelayCursor cursor)
+    {
+        while (_scanner.HeaderFilled < MessageScanner.HeaderSize && server.Replies.TryDequeueSynthetic(out var reply))
+        {
+            cursor.Flush();
+            client.Write([(byte)reply, 0, 0, 0, 4]);
+            EndedWithError = false;
+        }
+    }
+
+    /// <summary>
+    /// Replaces the server's name for a statement in an error with the client's own. Responses to dcp's own queries are
+    /// dropped.
+    /// </summary>
+    private void Rewrite(ServerConnection server, Connection client, BackendCode code, ReadOnlySpan<byte> body)
+    {
+        if (code == BackendCode.NotificationResponse)
+        {
+            EndedWithError = false;
+            if (server.OnNotification is { } reader)
+                reader(body);
+            else
+                ForwardNotification(server, client, body);
+            return;
+        }
+
+        if (_mustSendParameters)
+        {
+            _mustSendParameters = false;
+            ReportedParameters.SendChanges(session, server.Reported, server.Superuser);
+            BackendMessages.WriteReadyForQuery(client, server.Replies.Status);
+        }
+
+        if (code != BackendCode.ErrorResponse)
+            return;
+
+        if (_failedRequest is { ResponseRewriter: { } rewriter, Request: var request })
+        {
+            _failedRequest = default;
+            EndedWithError = rewriter.WriteError(client, request, body);
+            return;
+        }
+
+        if (_failedRequest is not { ClientStatement: { } clientStatement, Statement: { } statement })
+            return;
+        var text = StatementErrors.Rename(body, statement.ServerName, clientStatement.Name);
+        if (_failedRequest.Request is Request.Bind or Request.Describe && StatementErrors.IsStalePlan(body))
+            statement.IsRetired = true;
+        // Others are probably gone too. Each is prepared again when it is next used.
+        if (_failedRequest.Request is Request.Bind or Request.Describe && StatementErrors.IsMissing(body))
+            server.Statements.Invalidate();
+        _failedRequest = default;
+        Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
+        header[0] = (byte)BackendCode.ErrorResponse;
+        BinaryPrimitives.WriteInt32BigEndian(header[1..], 4 + text.Length);
+        client.Write(header);
+        client.Write(text);
+    }
+
+    private RelayResult HandleReadyForQuery(ServerConnection server, ReadOnlySpan<byte> body)
+    {
+        if (body.Length != 1 || !server.Replies.OnReadyForQuery((TransactionStatus)body[0]))
+        {
+            Violation = "unexpected ReadyForQuery from server";
+            return RelayResult.ServerViolation;
+        }
+
+        var isIdle = server.Replies.Status == TransactionStatus.Idle;
+        _hasChangedSchema &= !isIdle;
+        var isLast = !server.Replies.IsBusy;
+        _shouldForward = !server.Replies.WasInternal;
+        if (_shouldForward)
+        {
+            EndedWithError = false;
+            QueryCount++;
+            if (isIdle)
+                TransactionCount++;
+            _shouldForward = !_isIntercepted || !isLast;
+
+            // An exchange that has joined a pipeline holds back the reports of earlier requests too.
+            if (server.AwaitsParameterStatus || _isIntercepted)
+                (server.AwaitsParameterStatus, _mustSendParameters, _shouldForward) = (false, _shouldForward, false);
+        }
+
+        if (!isLast)
+            return RelayResult.NeedInput;
+        if (_isIntercepted)
+            return RelayResult.ResponseComplete;
+        return isIdle ? RelayResult.InSync : RelayResult.InTransaction;
+    }
+
+    /// <summary>Records a parameter that the server reports.</summary>
+    private void HandleParameterStatus(ServerConnection server, ReadOnlySpan<byte> body)
+    {
+        _shouldForward = !_isIntercepted && !server.AwaitsParameterStatus;
+        if (!ParameterStatusMessage.TryParse(body, out var status))
+            return;
+        var name = Encoding.UTF8.GetString(status.Name);
+        var value = Encoding.UTF8.GetString(status.Value);
+        var isSame = ReferenceEquals(session.Reported, server.Reported);
+        server.OnParameterStatus(name, value);
+        if (_shouldForward && name == ParameterValues.Superuser)
+            ReportedSuperuser = value;
+        if (_shouldForward && name == TargetRole.InHotStandby)
+            IsReportedStandby = value == "on";
+        if (!_shouldForward && ParameterValues.IsReadOnly(name))
+            (_pendingServerInfo ??= []).Add(new(name, value));
+        if (_shouldForward && !ParameterValues.IsReadOnly(name))
+            session.Reported = isSame ? server.Reported : session.Reported.With(name, value);
+    }
+}

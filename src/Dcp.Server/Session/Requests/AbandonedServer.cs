@@ -1,0 +1,216 @@
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A server that is not in sync at the end of its lease. If its client has disconnected, dcp watches the server until
+/// its statements have ended, because PostgreSQL runs them even on a closed connection. Then its transaction is rolled
+/// back, and it is reset for the next client. On its reactor.
+/// </summary>
+/// <remarks>
+/// Other clients do not wait for that. Statements that commit nothing are canceled for them. Any other finishes outside
+/// the pool, on a detached server.
+/// </remarks>
+internal sealed class AbandonedServer
+{
+    private const string NotReadyReason = "client disconnect while server was not ready";
+
+    /// <summary>
+    /// Limit of bytes that are dropped. A server that sends more notices a closed connection with its next rows.
+    /// </summary>
+    private const int MaxDroppedBytes = 1024 * 1024;
+
+    /// <summary>Time between two checks for waiting clients, and for other reasons to stop waiting.</summary>
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A cancel request is repeated, because one that arrives between two statements has no effect.</summary>
+    private static readonly TimeSpan s_cancelInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// Time for which a statement may run although clients wait. A cancel request or a login costs the database a new
+    /// process, which is not worth it for a short statement.
+    /// </summary>
+    private static readonly TimeSpan s_minRuntime = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Time after the disconnect at which dcp gives up reusing the server, and lets the database see the disconnect.
+    /// With client_connection_check_interval, the database then ends the statement itself.
+    /// </summary>
+    private static readonly TimeSpan s_maxReuseWait = TimeSpan.FromSeconds(1);
+
+    private readonly SessionHost _host;
+    private readonly ServerConnection _server;
+    private readonly ResponseDrainer _drainer;
+    private readonly bool _runsResetQuery;
+
+    /// <inheritdoc cref="DatabaseConfig.CancelsAbandoned"/>
+    private readonly bool? _cancelSetting;
+
+    /// <summary>Null if dcp does not see all statements of the client.</summary>
+    private readonly PendingCommit? _commit;
+    private readonly long _abandonedAt;
+    private readonly TimeSpan _timeout;
+    private (int FinishedCount, long At)? _lastCancel;
+    private bool _isDetached;
+
+    private AbandonedServer(ClientSession session, ServerConnection server, bool isMidMessage)
+    {
+        (_host, _server, _abandonedAt) = (session.Host, server, server.Reactor.Now);
+        _runsResetQuery = server.Pool.AlwaysRunsResetQuery || session.Mode == PoolMode.Session;
+        _cancelSetting = server.Pool.Database.Config.CancelsAbandoned;
+        _commit = session is { StateTracker: not null, TrackedStatements: not null }
+            ? session.Lease.PendingCommit
+            : null;
+        _timeout = server.Pool.Settings.AbandonedTimeout;
+        _drainer = new ResponseDrainer(server)
+        {
+            IsOutOfSync =
+                isMidMessage
+                || !session.HasDisconnected
+                || !session.ToClient.IsBetweenMessages
+                || session.Retry is { AwaitsLivenessProbe: true },
+            IsTainted =
+                session.StateTracker?.EndLease(isDisconnecting: true) == ResetAction.Close || session.TaintsServer,
+        };
+    }
+
+    /// <summary>Reuses or closes the server.</summary>
+    /// <param name="isMidMessage">The server has received part of a message.</param>
+    /// <param name="isDisconnecting">The client's session ends.</param>
+    internal static void Release(
+        ClientSession session,
+        ServerConnection server,
+        bool isMidMessage,
+        bool isDisconnecting
+    )
+    {
+        var shouldCancel = server.Pool.Database.Config.CancelsAbandoned == true && server.Replies.IsBusy;
+        if (!isDisconnecting)
+            server.Pool.Discard(server, isMidMessage ? "server received a partial message" : "server not in sync");
+        else if (!server.Connection!.IsAlive)
+            server.Pool.Discard(server, ServerConnection.CrashedMessage);
+        // dcp's own time limits and KILL must also free a server that hangs.
+        else if (!session.HasDisconnected && !shouldCancel)
+            server.Pool.Discard(server, NotReadyReason);
+        else
+            _ = session.Host.Log.WatchAsync(
+                new AbandonedServer(session, server, isMidMessage).RunAsync(),
+                server.LogName
+            );
+    }
+
+    private async Task RunAsync()
+    {
+        var reason = "internal error";
+        try
+        {
+            reason = await DrainAsync() ?? await RollBackAsync();
+        }
+        finally
+        {
+            if (_isDetached)
+                _server.Pool.CloseDetached(_server, reason!);
+            else if (reason is not null)
+                _server.Pool.Discard(_server, reason);
+        }
+
+        if (reason is null && _runsResetQuery)
+            await ServerReset.ReturnAsync(_server, _host.Settings.ServerResetQuery);
+        else if (reason is null)
+            await ServerReset.ReturnAsync(_server, needsReset: true, keepSequences: false);
+    }
+
+    /// <summary>Waits until the server runs nothing. Returns the reason to close it; null if it may stay.</summary>
+    private async Task<string?> DrainAsync()
+    {
+        var connection = _server.Connection!;
+        Signal signal = new(_server.Reactor);
+        connection.Owner = signal;
+        SendEndMarker();
+        while (true)
+        {
+            _drainer.Drain();
+            if (_drainer.IsComplete)
+                return _drainer.IsTainted ? NotReadyReason : null;
+            if (
+                !connection.IsAlive
+                || _drainer.DroppedBytes > MaxDroppedBytes
+                || (_drainer.IsOutOfSync && !_server.Replies.IsBusy)
+            )
+                return NotReadyReason;
+            if (_timeout > TimeSpan.Zero && HasElapsed(_timeout, _abandonedAt))
+                return "abandoned_timeout";
+            var isBlockingClients = HasElapsed(s_minRuntime, _server.LastRequestAt) && AreClientsWaiting;
+            var shouldCancel = _cancelSetting
+                ?? (isBlockingClients && _commit?.IsPossible(_server.Replies.Status) == false);
+            if (shouldCancel && _server.Replies.IsBusy && IsCancelDue)
+            {
+                _lastCancel = (_drainer.FinishedCount, _server.Reactor.Now);
+                if (!await CancelRequest.SendAsync(_server) || _server.Dialect.ForwardsCancelRequests)
+                    return NotReadyReason;
+                continue;
+            }
+
+            if (MustClose)
+                return _server.CloseReason ?? NotReadyReason;
+            var isOverdue = HasElapsed(s_maxReuseWait, _abandonedAt);
+            if (isBlockingClients && (isOverdue || !shouldCancel) && !_isDetached)
+                _isDetached = _server.Pool.TryDetach(_server);
+            if (_drainer.IsOutOfSync || _isDetached || isOverdue)
+            {
+                // The server ends its statements, finds no further request, rolls back and closes the connection.
+                _drainer.IsTainted = true;
+                connection.ShutdownOutput();
+            }
+
+            using Deadline check = new(signal, s_checkInterval);
+            await signal.WaitAsync();
+        }
+    }
+
+    /// <summary>
+    /// Sends an empty query behind the client's requests. A failed COPY may have swallowed one of them, whose response
+    /// then never comes. The response to the empty query shows that. The Sync ends the skipping after an error.
+    /// </summary>
+    private void SendEndMarker()
+    {
+        _drainer.Drain();
+        if (_drainer.IsOutOfSync || !_server.Replies.IsBusy)
+            return;
+        FrontendMessages.WriteSync(_server.Connection!);
+        _server.Replies.OnSent(Request.Sync);
+        FrontendMessages.WriteQuery(_server.Connection!, "");
+        _server.Replies.OnSent(Request.Query);
+        _server.Connection!.Flush();
+    }
+
+    /// <summary>PAUSE, KILL, a shutdown, an upgrade or a failover would have to wait for the server.</summary>
+    private bool MustClose =>
+        _server.CloseReason is not null || _host.ShutdownRequest is not null || _server.Pool.Set.IsHandingOver;
+
+    /// <summary>Clients of the server's pool wait, or those of another pool at a shared limit.</summary>
+    private bool AreClientsWaiting =>
+        _server.Pool.WithLock(static state => state.WaitingCount > 0)
+        || _server.Pool.Constraints.IsAnyLimitContended(_server.Reactor.Now);
+
+    /// <summary>Each request of a pipeline needs a cancel request of its own.</summary>
+    private bool IsCancelDue =>
+        _lastCancel is not { } last
+        || last.FinishedCount != _drainer.FinishedCount
+        || HasElapsed(s_cancelInterval, last.At);
+
+    private bool HasElapsed(TimeSpan time, long since) => _server.Reactor.Elapsed(since, _server.Reactor.Now) >= time;
+
+    /// <summary>Ends the client's transaction. Returns the reason to close the server; null if it may stay.</summary>
+    private async Task<string?> RollBackAsync()
+    {
+        if (_server.CloseReason is { } reason)
+            return reason;
+        if (_server.Replies.Status != TransactionStatus.Idle)
+            await ServerQuery.RunAsync(_server, "ROLLBACK");
+        return _server.IsUsable ? null : NotReadyReason;
+    }
+}

@@ -1,0 +1,127 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <content>
+/// A client that waits for a server.
+/// </content>
+internal static partial class ClientLoop
+{
+    /// <summary>
+    /// The SQLSTATE is that of statement_timeout, which drivers expect on a healthy connection. Npgsql closes its
+    /// connection after 53300.
+    /// </summary>
+    private static readonly ErrorFields s_queueTimeoutError = ErrorFields.Error(
+        SqlState.QueryCanceled,
+        "queue_timeout: no server connection became available, so the request was not run"
+    );
+
+    /// <summary>The error for a request that is canceled before any server has begun it.</summary>
+    internal static ErrorFields CanceledError { get; } =
+        ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
+
+    private static NextAction StepWaiting(ClientSession session)
+    {
+        var waiter = session.Waiter;
+        if (waiter.IsCancelRequested && TryLeaveQueue(session))
+        {
+            waiter.IsCancelRequested = false;
+            RejectRequest(session);
+            return NextAction.Continue;
+        }
+
+        if (waiter.Server is { } server)
+        {
+            waiter.Server = null;
+            return LinkServer(session, server);
+        }
+
+        if (session.ReadRouter is { } router && StepWaitingForStandby(session, router) is { } next)
+            return next;
+
+        if (waiter.Failure is { } failure)
+        {
+            waiter.Failure = null;
+            session.Fail(failure.SqlState, failure.Message, failure.Detail);
+            return NextAction.End;
+        }
+
+        if (session.TryFinish())
+            return NextAction.End;
+        if (DriverPing.TryRespond(session))
+        {
+            BecomeIdle(session);
+            return NextAction.Continue;
+        }
+
+        return waiter.IsOverdue && TryRejectOverdue(session) ? NextAction.Continue : NextAction.Wait;
+    }
+
+    /// <summary>
+    /// Lets a request choose between the primary and the standbys again. Null if it stays in its queue.
+    /// </summary>
+    private static NextAction? StepWaitingForStandby(ClientSession session, ReadRouter router)
+    {
+        if (router.IsWaiting)
+        {
+            if (session.Waiter.IsOverdue && TryRejectOverdue(session))
+                return NextAction.Continue;
+
+            // The wait for a standby is part of the request's latency.
+            var since = session.Waiter.WaitingSince;
+            var next = AcquireServer(session);
+            if (!router.IsWaiting)
+                session.Lease.RequestedAt = since;
+            return next;
+        }
+
+        if (!router.IsOnStandby || !router.MustLeaveQueue())
+            return null;
+        BecomeIdle(session);
+        return NextAction.Continue;
+    }
+
+    /// <summary>
+    /// Refuses a request after queue_timeout. A pipeline keeps waiting: if its first request is a BEGIN, the others
+    /// would run outside of the transaction.
+    /// </summary>
+    private static bool TryRejectOverdue(ClientSession session)
+    {
+        session.Waiter.IsOverdue = false;
+        if (PendingInput.CountRequests(session) != 1 || !TryLeaveQueue(session))
+            return false;
+        AbandonmentTracker.RecordRejected(session);
+        session.Host.Log.ClientError(session.LogName, s_queueTimeoutError.Message);
+        RejectRequest(session, s_queueTimeoutError);
+        return true;
+    }
+
+    /// <summary>
+    /// Withdraws the client from the queue, so that its request can be refused. False if there is no request, or if a
+    /// server is on its way. This is checked again when that server arrives.
+    /// </summary>
+    private static bool TryLeaveQueue(ClientSession session)
+    {
+        // A transaction that moves cannot fail between its hosts.
+        if (session.ToServer.HasRequest(session.Connection) && !session.IsMovingTransaction)
+            return session.ServerPool.TryCancelWait(session.Waiter);
+        session.Waiter.IsCancelRequested = false;
+        return false;
+    }
+
+    /// <summary>Refuses a cancelled request that no server has begun.</summary>
+    internal static void RejectRequest(ClientSession session) => RejectRequest(session, CanceledError);
+
+    private static void RejectRequest(ClientSession session, ErrorFields error)
+    {
+        session.Retry?.End();
+        session.ReadRouter?.CancelRequest();
+        var isQuery = session.ToServer.Reject(session.Connection);
+        BackendMessages.WriteErrorResponse(session.Connection, error);
+        if (isQuery)
+            BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
+        session.Connection.Flush();
+        BecomeIdle(session);
+    }
+}

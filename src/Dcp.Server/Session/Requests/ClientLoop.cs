@@ -1,0 +1,450 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The stage in which a client runs its queries: idle without a server, in the queue, with a server, and idle again.
+/// Each step does everything that is possible without waiting.
+/// </summary>
+internal static partial class ClientLoop
+{
+    private enum NextAction : byte
+    {
+        Continue,
+        Wait,
+        SyncSession,
+        Intercept,
+        CaptureState,
+        Migrate,
+        Transfer,
+        End,
+    }
+
+    private static readonly Action<object?> s_resume = state =>
+    {
+        var session = (ClientSession)state!;
+        session.Signal.Reset();
+        Run(session);
+    };
+
+    /// <summary>Begins the stage. It continues by itself until the session ends.</summary>
+    internal static void Start(ClientSession session) => Run(session, isNew: true);
+
+    /// <summary>Begins with the server that the client brought along from another process.</summary>
+    internal static void AttachServer(ClientSession session, ServerConnection server)
+    {
+        session.State = ClientState.Active;
+        session.Lease.Begin(server);
+        session.BeginActivity(Activity.Idle);
+    }
+
+    /// <summary>
+    /// Does everything that is possible now, then waits for the next event. Not an async method: that would need memory
+    /// for each idle client, and time for each request.
+    /// </summary>
+    private static void Run(ClientSession session, bool isNew = false)
+    {
+        var next = NextAction.End;
+        Exception? failure = null;
+        try
+        {
+            if (isNew)
+                session.ReadRouter ??= ReadRouter.Create(session, isNew: true);
+            if (isNew && session.Lease.Server is null)
+                BecomeIdle(session);
+            next = RunSteps(session);
+        }
+        catch (Exception exception)
+        {
+            failure = exception;
+        }
+
+        if (next == NextAction.Wait)
+            session.Signal.Wait(s_resume, session);
+        else
+            _ = RunActionsAsync(session, next, failure);
+    }
+
+    /// <summary>Runs steps until the session has to wait, or to await an action.</summary>
+    private static NextAction RunSteps(ClientSession session)
+    {
+        while (true)
+        {
+            if (session.Host.TakeoverSender is not null && session.IsReadyForTransfer)
+                return NextAction.Transfer;
+            var next = Step(session);
+            if (next != NextAction.Continue)
+                return next;
+        }
+    }
+
+    /// <summary>Runs the actions that have to be awaited, with the steps between them, and ends the session.</summary>
+    private static async Task RunActionsAsync(ClientSession session, NextAction next, Exception? failure)
+    {
+        try
+        {
+            if (failure is not null)
+                session.FailInternally(failure);
+            while (next is not (NextAction.Wait or NextAction.End))
+            {
+                next = next switch
+                {
+                    NextAction.SyncSession => await SessionSync.RunAsync(session)
+                        ? NextAction.Continue
+                        : NextAction.End,
+                    NextAction.Intercept => GetNextAction(session, await InterceptedRequest.RunAsync(session)),
+                    NextAction.CaptureState => await CaptureStateAsync(session) ? NextAction.Continue : NextAction.End,
+                    NextAction.Migrate => await SessionMigration.ExportAsync(session)
+                        ? NextAction.Continue
+                        : NextAction.End,
+                    NextAction.Transfer => await TransferAsync(session),
+                    _ => RunSteps(session),
+                };
+            }
+        }
+        catch (Exception exception)
+        {
+            session.FailInternally(exception);
+            next = NextAction.End;
+        }
+
+        if (next == NextAction.Wait)
+            session.Signal.Wait(s_resume, session);
+        else
+            session.End();
+    }
+
+    private static async Task<NextAction> TransferAsync(ClientSession session)
+    {
+        if (session.Host.TakeoverSender is not { } takeover)
+            return NextAction.Continue;
+        await takeover.TransferAsync(session);
+        return NextAction.End;
+    }
+
+    private static NextAction Step(ClientSession session)
+    {
+        if (session.Subscription is not null)
+            NotificationRelay.DeliverQueued(session);
+        return session.State switch
+        {
+            ClientState.Idle => StepIdle(session),
+            ClientState.Waiting => StepWaiting(session),
+            _ => StepActive(session),
+        };
+    }
+
+    private static NextAction StepIdle(ClientSession session)
+    {
+        if (session.Host.IsSuspended || session.HasNoInput)
+            return session.TryFinish() ? NextAction.End : NextAction.Wait;
+        if (LocalResponder.TryRespond(session))
+        {
+            BecomeIdle(session);
+            return session.TryFinish() ? NextAction.End : NextAction.Continue;
+        }
+
+        if (FastPath.HasCompleteRequest(session))
+            return AcquireServer(session);
+        switch (session.ToServer.Run(session.Connection, null, session.TrackedStatements, session.Planner))
+        {
+            case RelayResult.NeedInput:
+                return session.TryFinish() ? NextAction.End : NextAction.Wait;
+            case RelayResult.NeedServer:
+                return AcquireServer(session);
+            case RelayResult.Terminated:
+                session.Finish("client close request");
+                return NextAction.End;
+            case RelayResult.Rejected:
+                BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
+                session.Connection.Flush();
+                return NextAction.Continue;
+            case RelayResult.BadLength:
+                session.Finish("invalid message length");
+                return NextAction.End;
+            default:
+                session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
+                return NextAction.End;
+        }
+    }
+
+    private static NextAction AcquireServer(ClientSession session)
+    {
+        if (session.Host.ShutdownRequest is { } stop)
+            session.Stop(stop);
+        if (session.TryFinish())
+            return NextAction.End;
+        if (session.ReadRouter is { } router && !router.TrySelectPool())
+            return NextAction.Wait;
+        session.RequestedAt = session.Reactor.Now;
+        session.Lease.RequestedAt = session.RequestedAt;
+        if (!ReferenceEquals(session.Waiter.Parameters, session.Overrides))
+            session.Waiter.Parameters = session.Overrides;
+
+        if (session.ServerPool.Rent(session.Waiter) is { } server)
+            return LinkServer(session, server);
+        session.State = ClientState.Waiting;
+        QueueTimeouts.Begin(session);
+        return NextAction.Continue;
+    }
+
+    private static NextAction LinkServer(ClientSession session, ServerConnection server)
+    {
+        session.State = ClientState.Active;
+        session.BeginActivity(Activity.None);
+        session.Lease.BeginFromPool(server);
+        server.HasServed = true;
+        if (session.StateTracker is not null)
+            CrossUserReset.OnServerLinked(session, server);
+
+        if (!ReferenceEquals(session.Reported, server.Reported))
+            ReportedParameters.CompareWithServer(session, server);
+
+        if (server.Pool.SequenceReaders is { } readers)
+            SequenceIsolation.Isolate(session, server, readers);
+
+        var counters = session.Counters;
+        counters.ServerAssignments++;
+        var waited = session.Reactor.Now - session.Waiter.WaitingSince;
+        counters.WaitTime += waited;
+        counters.Latencies.Record(LatencyKind.Wait, waited);
+        if (session.Migration is not null || !SessionSync.IsSynced(session, server))
+        {
+            if (!PrependedSync.CanHandle(session, server))
+                return NextAction.SyncSession;
+
+            session.Lease.SchedulePrependedSync();
+        }
+
+        if (session.Subscription is not null)
+            NotificationRelay.Attach(session, server);
+        return NextAction.Continue;
+    }
+
+    /// <summary>Runs one step for a client with a server: passes on data both ways.</summary>
+    private static NextAction StepActive(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        if (
+            session.Lease.IsUnused
+            && !server.Connection!.IsAlive
+            && ++session.Lease.LostServerCount < Lease.MaxLostServers
+        )
+        {
+            DiscardServer(session, ServerConnection.CrashedMessage);
+            return NextAction.Continue;
+        }
+
+        if (
+            session.Lease.PrependedSync is { IsSent: true } prepended
+            && prepended.Receive(server) is { } prependedResult
+        )
+            return GetNextAction(session, prependedResult);
+
+        if (session.Lease.Sequences.IsHoldingServer && HasSequenceHoldEnded(session, server))
+        {
+            ReleaseServer(session);
+            return NextAction.Continue;
+        }
+
+        if (server.Replies is { NeedsResync: true, IsBusy: false } && IsBetweenMessages(session))
+            server.Resynchronize();
+
+        if (server.CloseReason is not null && SessionMigration.IsDue(session, server) && IsBetweenMessages(session))
+            return NextAction.Migrate;
+        if (FastPath.Run(session, server) is { } fastResult)
+            return GetNextAction(session, fastResult);
+        var requestResult = session.HasNoInput ? RelayResult.NeedInput : Relay.ToServer(session, isIntercepted: false);
+        if (requestResult == RelayResult.SessionEnded)
+            return NextAction.End;
+        if (
+            (requestResult == RelayResult.Intercept && server.CanRunQuery)
+            || InterceptedRequest.MustJoin(session, server)
+        )
+            return NextAction.Intercept;
+        if (NeedsCapture(session) && server.IsUsable && IsBetweenMessages(session))
+            return NextAction.CaptureState;
+        var pendingCount = server.Replies.Count;
+        var responseResult = HasResponse(session, server)
+            ? Relay.ToClient(session, isIntercepted: false)
+            : RelayResult.NeedInput;
+        var next = GetNextAction(session, responseResult);
+        // Each response may let a waiting message continue.
+        var isBlocked = requestResult is RelayResult.NeedResponses or RelayResult.Intercept;
+        return
+            next == NextAction.Wait
+            && isBlocked
+            && (server.Replies.Count != pendingCount || server.Replies.IsIgnoringRequests)
+            ? NextAction.Continue
+            : next;
+    }
+
+    /// <summary>A client that is idle after a write has kept its server long enough, or the server has ended.</summary>
+    private static bool HasSequenceHoldEnded(ClientSession session, ServerConnection server) =>
+        server.Replies.IsInSync
+        && !session.RetainsServer
+        && !session.Lease.AwaitsNotification
+        && IsBetweenMessages(session)
+        && (!server.IsUsable || (session.Lease.Sequences.HasHoldExpired && session.HasNoInput));
+
+    /// <summary>There is something for the client, or the server is lost.</summary>
+    private static bool HasResponse(ClientSession session, ServerConnection server) =>
+        !server.Connection!.Input.IsEmpty
+        || !server.Connection.IsAlive
+        || server.Replies.HasSyntheticReply
+        || session.Lease.AwaitsNotification;
+
+    /// <summary>Decides what follows after the server's input was handled.</summary>
+    private static NextAction GetNextAction(ClientSession session, RelayResult result)
+    {
+        switch (result)
+        {
+            case RelayResult.SessionEnded:
+                return NextAction.End;
+            case RelayResult.InSync:
+                return OnServerInSync(session);
+            case RelayResult.InTransaction when session.Mode == PoolMode.Statement:
+                session.Fail(SqlState.FeatureNotSupported, "transaction blocks not allowed in statement pooling mode");
+                return NextAction.End;
+            case RelayResult.InTransaction:
+                session.BeginActivity(Activity.InTransaction);
+                return NextAction.Continue;
+            case RelayResult.NeedServer or RelayResult.Intercept:
+                return NextAction.Continue;
+            default:
+                return session.TryFinish() ? NextAction.End : NextAction.Wait;
+        }
+    }
+
+    /// <summary>
+    /// Ends the lease, because the server has no pending replies and is in no transaction, unless the client keeps it.
+    /// </summary>
+    private static NextAction OnServerInSync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        if (session.Lease.ParametersBeforeSync is { } before)
+            session.Lease.EndSharedTransaction(before);
+
+        if (session.Lease is { InlineProbe: not null, InlineProbeResult: null })
+            session.Lease.InlineProbe = null;
+
+        if (server.HasNewReports)
+            ReportedParameters.ReconcileReports(session, server);
+
+        if (session.Lease.PipelinedProbe is not null)
+            return NextAction.CaptureState;
+
+        // The next step finds out where the responses to a failed COPY end.
+        if (server.Replies.NeedsResync)
+            return NextAction.Continue;
+
+        if (NeedsCapture(session))
+        {
+            if (!server.IsUsable)
+            {
+                session.Fail(SqlState.ConnectionFailure, "server not in sync, so the session state is unknown");
+                return NextAction.End;
+            }
+
+            // In the middle of a message, such as data of a failed COPY, the server would take dcp's probe for its
+            // rest. So the client has to complete its message first.
+            return IsBetweenMessages(session) ? NextAction.CaptureState : NextAction.Continue;
+        }
+
+        RetainOrReleaseServer(session, mayHold: true);
+        return NextAction.Continue;
+    }
+
+    private static bool IsBetweenMessages(ClientSession session) =>
+        !session.ToServer.IsMidMessage && session.ToClient.IsBetweenMessages;
+
+    /// <summary>
+    /// The server has aliases or unknown session state, which must be captured before another client gets it.
+    /// </summary>
+    private static bool NeedsCapture(ClientSession session) =>
+        session.ActiveStatements?.Aliases is { HasAny: true } || session.StateTracker is { NeedsCapture: true };
+
+    /// <summary>
+    /// Runs the steps at the end of a lease. Aliases are removed first, because the probe for the session state
+    /// would find them. The reset comes last, when the server is given back, because it removes that state.
+    /// </summary>
+    private static async ValueTask<bool> CaptureStateAsync(ClientSession session)
+    {
+        if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
+            return false;
+        var needsCapture = session.StateTracker is { NeedsCapture: true } || session.Lease.PipelinedProbe is not null;
+        if (needsCapture && !await SessionStateCapture.RunAsync(session))
+            return false;
+        if (session.Lease.Server is null)
+            return true;
+
+        // Only a new lease sends the signed identity, which the client may have reset.
+        RetainOrReleaseServer(session, mayHold: !session.Pool!.Database.SignsIdentity);
+        return true;
+    }
+
+    private static void RetainOrReleaseServer(ClientSession session, bool mayHold)
+    {
+        if (!session.RetainsServer && !(mayHold && session.Lease.Sequences.TryHold(session, session.Lease.Server!)))
+        {
+            ReleaseServer(session);
+            return;
+        }
+
+        session.StateTracker?.OnTransactionEnded();
+        session.BeginActivity(Activity.Idle);
+    }
+
+    /// <summary>The lease is over, and the client idle.</summary>
+    internal static void ReleaseServer(ClientSession session)
+    {
+        BecomeIdle(session);
+        session.ReadRouter?.OnLeaseEnded(session.Lease.Server!);
+        session.Lease.Return();
+    }
+
+    /// <summary>
+    /// Closes an unusable server that has nothing of the client's. The next request, which may have arrived already,
+    /// gets another one.
+    /// </summary>
+    internal static void DiscardServer(ClientSession session, string reason)
+    {
+        session.StateTracker?.TakePendingEffects();
+        session.ReadRouter?.OnLeaseEnded(session.Lease.Server!);
+        session.Lease.Discard(reason);
+        BecomeIdle(session);
+    }
+
+    /// <summary>
+    /// Ends the lease of a server that has no pending replies and has nothing of the client's but a transaction. The
+    /// next request gets another server, and does not wait for the rollback.
+    /// </summary>
+    internal static void RollBackAndRelease(ClientSession session)
+    {
+        if (session.Lease.Server!.Replies.IsInSync)
+        {
+            ReleaseServer(session);
+            return;
+        }
+
+        session.StateTracker?.TakePendingEffects();
+        session.ReadRouter?.OnLeaseEnded(session.Lease.Server!);
+        session.Lease.RollBack();
+        BecomeIdle(session);
+    }
+
+    private static void BecomeIdle(ClientSession session)
+    {
+        session.State = ClientState.Idle;
+        if (
+            session.MayNeedDisconnect
+            && !session.IsMovingTransaction
+            && session.Host.GetDisconnectReason(session) is { } stop
+        )
+            session.Stop(stop);
+        session.BeginActivity(Activity.Idle);
+    }
+}

@@ -1,0 +1,226 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The slow path: one whole request on a quiet server, with steps of dcp's own before and after it. This type defines
+/// their order.
+/// </summary>
+/// <remarks>
+/// The request is copied for a second run before its text is changed, because it is the client's text that runs again.
+/// Parameters that a RESET removed are set again before notifications are sent, which must be readable in the client's
+/// encoding. The client learns of the end of its request last. <see cref="ClientLoop"/> then does the steps at the end
+/// of a lease: aliases, session state, reset. dcp asks the server nothing while a COPY runs, and later requests wait
+/// in the client's input.
+/// </remarks>
+internal static class InterceptedRequest
+{
+    /// <summary>
+    /// Runs the next request. InSync, InTransaction: the request is answered. NeedServer: the lease is over, and
+    /// the request waits for another server. Intercept: the request is still in the input, and the server is ready for
+    /// it. SessionEnded: the session has ended.
+    /// </summary>
+    internal static async Task<RelayResult> RunAsync(ClientSession session)
+    {
+        var lease = session.Lease;
+        var server = lease.Server!;
+        var defaults = session.StartupDefaults;
+        if (MustJoin(session, server))
+            return await JoinAsync(session, server);
+
+        if (
+            session.Planner.NeedsNewServer
+            && SessionSync.TryAnotherServer(session, "temp_buffers cannot be changed", isTainted: true)
+        )
+            return RelayResult.NeedServer;
+
+        if (lease.PrependedSync is not null && NeedsInternalQueries(session, server))
+            return await SessionSync.RunAsync(session) ? RelayResult.Intercept : RelayResult.SessionEnded;
+
+        if (defaults?.CanRestoreNow(server) == true)
+            return await defaults.RestoreAsync(session) ? RelayResult.Intercept : RelayResult.SessionEnded;
+
+        if (session.ReadRouter is { } router)
+        {
+            if (router.NeedsGuard)
+                return await StandbyGuard.RunAsync(session, server, router);
+            if (router.MustLeavePrimary(server))
+                return await MovedTransaction.LeavePrimaryAsync(session, server);
+            if (WalPositionRequest.TryReplace(session, server))
+                return RelayResult.Intercept;
+        }
+
+        if (session.Planner.NeedsSequenceIsolation)
+            return await SequenceIsolation.PrepareForCurrvalAsync(session, server);
+
+        if (session.Planner.NeedsStatementsView)
+            return await PreparedStatementsView.PrepareAsync(session, server)
+                ? RelayResult.Intercept
+                : RelayResult.SessionEnded;
+
+        lease.IsIntercepting = true;
+        RelayResult result;
+        do
+        {
+            var retry = session.EnsureRetry().TryBegin(server) ? session.Retry : null;
+            await using var pidRewriter = session.Planner.NeedsPidRewrite
+                ? await BackendPidRewriter.BeginAsync(session)
+                : null;
+            var before = session.Connection.Input.Length;
+            lease.PrependedSync?.Send(server);
+            session.ToServer.BeginIntercepted(isSent: QueryRewriter.TrySend(session, server));
+            retry?.OnBytesSent(before - session.Connection.Input.Length);
+            result = await RelayAsync(session, server, retry);
+        } while (result == RelayResult.NeedInput);
+
+        return await FinishAsync(session, server, result);
+    }
+
+    /// <summary>
+    /// The relay has sent a RESET that the beginning of its request did not show, so an exchange takes over the rest.
+    /// </summary>
+    internal static bool MustJoin(ClientSession session, ServerConnection server) =>
+        session.StartupDefaults is { HasPendingReset: true }
+        && server.Replies.IsBusy
+        && session.Lease is { PipelinedProbe: null, InlineProbe: null, ParametersBeforeSync: null }
+        && session.ReadRouter is not { IsRelaying: true };
+
+    private static async Task<RelayResult> JoinAsync(ClientSession session, ServerConnection server)
+    {
+        session.Lease.IsIntercepting = true;
+        session.ToServer.BeginIntercepted(isSent: true);
+        return await FinishAsync(session, server, await RelayAsync(session, server, retry: null));
+    }
+
+    /// <summary>Runs the steps after the request, and tells the client of its end.</summary>
+    private static async ValueTask<RelayResult> FinishAsync(
+        ClientSession session,
+        ServerConnection server,
+        RelayResult result
+    )
+    {
+        session.Lease.IsIntercepting = false;
+        session.StartupDefaults?.HasPendingReset = false;
+        if (result != RelayResult.ResponseComplete)
+            return result;
+        Relay.ApplyEvents(session, server);
+        var status = server.Replies.Status;
+        if (!await SyncParametersAsync(session, server, status))
+            return RelayResult.SessionEnded;
+        if (
+            session.Subscription is { } subscription
+            && !await NotificationRelay.SendSelfNotificationsAsync(session, subscription)
+        )
+            return RelayResult.SessionEnded;
+        BackendMessages.WriteReadyForQuery(session.Connection, status);
+        var end = status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
+        end = Relay.ForwardNotifications(session, end);
+        session.Connection.Flush();
+        return end;
+    }
+
+    /// <summary>
+    /// dcp sends statements of its own for the next request, which need the client's settings too.
+    /// </summary>
+    private static bool NeedsInternalQueries(ClientSession session, ServerConnection server) =>
+        session.Planner
+            is { NeedsSequenceIsolation: true }
+                or { NeedsStatementsView: true }
+                or { NeedsPidRewrite: true }
+        || session.StartupDefaults is { NeedsRestore: true }
+        || QueryRewriter.MayRewrite(session, server);
+
+    /// <summary>
+    /// Sets startup parameters again that a RESET has removed, and tells the client of changed parameters. If the lease
+    /// ends now, the next server gets the startup parameters, and this one is asked for its state. False if the session
+    /// has ended.
+    /// </summary>
+    private static async Task<bool> SyncParametersAsync(
+        ClientSession session,
+        ServerConnection server,
+        TransactionStatus status
+    )
+    {
+        if (session.StartupDefaults is { } defaults && defaults.CanRestoreNow(server))
+        {
+            if (
+                status == TransactionStatus.Idle
+                && !session.RetainsServer
+                && session.StateTracker is { NeedsCapture: true }
+            )
+                return await SessionStateCapture.RunAsync(session);
+            if (!await defaults.RestoreAsync(session))
+                return false;
+        }
+
+        ReportedParameters.SendChanges(session, server.Reported, server.Superuser);
+        return true;
+    }
+
+    /// <summary>
+    /// Relays one request up to its end, of which the client is not told yet. NeedInput: the request has failed, and is
+    /// back in the input.
+    /// </summary>
+    private static async Task<RelayResult> RelayAsync(
+        ClientSession session,
+        ServerConnection server,
+        RequestRetry? retry
+    )
+    {
+        while (true)
+        {
+            var before = session.Connection.Input.Length;
+            if (Relay.ToServer(session, isIntercepted: true) == RelayResult.SessionEnded)
+                return RelayResult.SessionEnded;
+            retry?.OnBytesSent(before - session.Connection.Input.Length);
+            // The reply to the liveness probe comes before those of the prepended sync.
+            var decision = retry?.CheckLiveness(server) ?? RequestRetry.Decision.Forward;
+            if (decision == RequestRetry.Decision.Forward && session.Lease.PrependedSync is { } prepended)
+            {
+                if (prepended.Receive(server) is not { } prependedResult)
+                    continue;
+
+                if (prependedResult == RelayResult.NeedServer)
+                    return prependedResult;
+
+                decision = RequestRetry.Decision.Wait;
+            }
+
+            // Its response cannot be held until a ReadyForQuery that may never come.
+            if (decision == RequestRetry.Decision.Forward && server.Replies.MaySkipQuery)
+            {
+                retry?.StopRecording();
+                retry = null;
+            }
+
+            if (decision == RequestRetry.Decision.Forward)
+                decision = retry?.InspectResponse(server) ?? decision;
+
+            if (decision == RequestRetry.Decision.Retry)
+                return await retry!.RunAsync(server);
+            if (decision == RequestRetry.Decision.Forward)
+            {
+                // In a batch without its Sync, the server has only answered dcp's own queries. The next messages wait
+                // for those responses.
+                if (!server.Replies.IsBatchOpen)
+                {
+                    retry?.End();
+                    retry = null;
+                }
+
+                var pendingCount = server.Replies.Count;
+                var result = Relay.ToClient(session, isIntercepted: true);
+                if (result is RelayResult.SessionEnded or RelayResult.ResponseComplete)
+                    return result;
+                // Messages that waited for a response can now be sent.
+                if (server.Replies.Count != pendingCount)
+                    continue;
+            }
+
+            if (session.TryFinish())
+                return RelayResult.SessionEnded;
+            await session.Signal.WaitAsync();
+        }
+    }
+}

@@ -1,0 +1,407 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A client's time with a server. It begins with a server from the pool and ends in one of two ways:
+/// <see cref="Return"/> or <see cref="RollBack"/>, after which the server is clean for another client, or
+/// <see cref="Discard"/>. Nothing else takes a server from a session. One object for each client, reused for every
+/// lease. On the client's reactor.
+/// </summary>
+internal sealed class Lease(ClientSession session)
+{
+    /// <summary>
+    /// A client gets an error after it has lost this many servers in a row. None of them had received anything of the
+    /// client.
+    /// </summary>
+    internal const int MaxLostServers = 5;
+
+    /// <summary>
+    /// The same for servers that earlier clients have made useless for it, which a whole pool may be.
+    /// </summary>
+    internal const int MaxTaintedServers = 100;
+
+    /// <summary>
+    /// A server that was idle for this part of a second may have ended unnoticed. A server in steady use is not
+    /// checked, because that needs one more response.
+    /// </summary>
+    private const int IdleThresholdDivisor = 100;
+
+    /// <summary>
+    /// The same for a server that comes straight from its last client. Its time since the last request is mostly the
+    /// round trip, and in a full pool the check would cost a remote database's clients another one.
+    /// </summary>
+    private const int HandoffIdleThresholdDivisor = 4;
+
+    private long _queryStartedAt;
+    private long _queryRequestedAt;
+    private bool _wasIdle;
+    private bool _isQueryRunning;
+    private PrependedSync? _prependedSync;
+
+    /// <summary>The place of the client's latest numbers from sequences.</summary>
+    internal SequenceIsolation Sequences;
+
+    /// <summary>Decides whether the running statements may be canceled if the client disconnects.</summary>
+    internal PendingCommit PendingCommit;
+
+    /// <summary>The client's server; null between leases.</summary>
+    internal ServerConnection? Server { get; private set; }
+
+    /// <summary>The beginning of the present transaction, or of the lease.</summary>
+    internal long StartedAt { get; private set; }
+
+    /// <summary>
+    /// A transaction of the client is running, even if it is a single statement. The server itself reports this only
+    /// after the statement.
+    /// </summary>
+    internal bool IsInTransaction => _isQueryRunning || Server is { Replies.Status: not TransactionStatus.Idle };
+
+    /// <summary>
+    /// The time of the request for the present transaction, before any wait for a server; null between transactions.
+    /// </summary>
+    internal long? RequestedAt { get; set; }
+
+    /// <summary>
+    /// The server is in sync, but has sent only part of a notification. The lease continues until the rest has arrived.
+    /// </summary>
+    internal bool AwaitsNotification { get; set; }
+
+    /// <summary>The server runs one request, with steps of dcp's own around it.</summary>
+    internal bool IsIntercepting { get; set; }
+
+    /// <summary>The server has come from the pool, and has received nothing since.</summary>
+    internal bool IsUnused { get; private set; }
+
+    /// <summary>
+    /// The server is unused and was idle before, so it may have ended unnoticed (idle_session_timeout, a restart).
+    /// </summary>
+    internal bool NeedsLivenessProbe => IsUnused && _wasIdle;
+
+    /// <summary>
+    /// The server has received a <see cref="FastPath"/> and nothing else, and its response was not read yet.
+    /// </summary>
+    internal bool IsOnFastPath { get; set; }
+
+    /// <summary>
+    /// The statements before the lease's first request, until they are answered; otherwise null.
+    /// </summary>
+    internal PrependedSync? PrependedSync { get; set; }
+
+    /// <summary>
+    /// The server's overrides before a prepended sync that shares the transaction of the present request; otherwise
+    /// null.
+    /// </summary>
+    internal ParameterValues? ParametersBeforeSync { get; set; }
+
+    /// <summary>A request has failed since that prepended sync.</summary>
+    internal bool HasFailedSinceSync { get; set; }
+
+    /// <summary>The client's next request has to wait until the present one is answered, with all around it.</summary>
+    internal bool BlocksNextRequest =>
+        PrependedSync is { IsSent: true, SentBytes: > 0 }
+        || PipelinedProbe is not null
+        || InlineProbe is not null
+        || ParametersBeforeSync is not null
+        || Server!.Replies.IsResynchronizing;
+
+    /// <summary>The probe that was sent behind the present request; null if there is none.</summary>
+    internal StateProbe? PipelinedProbe { get; set; }
+
+    /// <summary>The probe that was sent within the present request; null if there is none.</summary>
+    internal StateProbe? InlineProbe { get; set; }
+
+    /// <summary>
+    /// Its response, if that has arrived in one piece with the client's. Otherwise it is asked again.
+    /// </summary>
+    internal StateProbeResult? InlineProbeResult { get; set; }
+
+    /// <summary>Times the client's statements; null unless that is wanted.</summary>
+    internal StatementTimer? StatementTimer { get; set; }
+
+    /// <summary>The number of servers lost in a row before they received anything of the client.</summary>
+    internal int LostServerCount { get; set; }
+
+    /// <summary>A number that changes with each response, in all leases of the client.</summary>
+    internal int RequestNumber { get; private set; }
+
+    /// <summary>Begins a lease with this server.</summary>
+    internal void Begin(ServerConnection server)
+    {
+        Debug.Assert(Server is null, "a client has one server at a time");
+        Server = server;
+        PendingCommit = default;
+        StartedAt = session.Reactor.Now;
+        server.Owner = session.Signal;
+        if (server.SequenceOwnerId == session.Id)
+            Sequences.OnServerLinked(server);
+
+        server.Link(session.Id, session.RequestedAt);
+    }
+
+    /// <summary>Lets the lease's first request bring the client's settings to the server.</summary>
+    internal void SchedulePrependedSync() => PrependedSync = _prependedSync ??= new PrependedSync(session);
+
+    /// <summary>
+    /// Begins a lease with a server from the pool, not with one that came with the client from another process.
+    /// </summary>
+    internal void BeginFromPool(ServerConnection server)
+    {
+        Begin(server);
+        if (session.ToClient.IsReportedStandby && server.InRecovery == false)
+            ReportedParameters.ReportPromotion(session);
+        IsUnused = true;
+        var divisor =
+            server.HasServed && server.IdleSince < server.QuietSince
+                ? HandoffIdleThresholdDivisor
+                : IdleThresholdDivisor;
+        _wasIdle = (StartedAt - server.QuietSince) * divisor >= session.Reactor.Clock.TimestampFrequency;
+    }
+
+    /// <summary>Ends the probe within the last request. Returns its response if it is one to this probe.</summary>
+    internal StateProbeResult? TakeInlineResult(StateProbe? probe)
+    {
+        var result = ReferenceEquals(probe, InlineProbe) ? InlineProbeResult : null;
+        (InlineProbe, InlineProbeResult) = (null, null);
+        return result;
+    }
+
+    /// <summary>Records that the server has answered one of dcp's own queries.</summary>
+    internal void MarkUsed() => IsUnused = false;
+
+    /// <summary>
+    /// Gives the server back. If the client may have left state there, the server is reset before its next client. A
+    /// server that still owes replies is closed.
+    /// </summary>
+    /// <param name="isDisconnecting">The client disconnects.</param>
+    internal void Return(bool isDisconnecting = false)
+    {
+        var server = Server!;
+        if (isDisconnecting && _isQueryRunning)
+            StatementTimer?.OnAbandoned(_queryStartedAt - _queryRequestedAt, session.Reactor.Now - _queryStartedAt);
+        // With part of a message missing, the server would take the next client's query for its rest, for example for
+        // data of a failed COPY.
+        var isMidMessage = session.ToServer.IsMidMessage;
+        if (isMidMessage)
+        {
+            session.ToServer.DiscardRemainder();
+            session.Planner.Free();
+        }
+
+        if (PipelinedProbe is not null)
+            CancelPipelined(server);
+
+        if (server.DedicatedStartup is not null)
+            Discard("client left");
+        else if (isMidMessage || !server.IsUsable || session.Retry is { AwaitsLivenessProbe: true })
+            AbandonedServer.Release(session, End(), isMidMessage, isDisconnecting);
+        else
+            ReturnToPool(server, isDisconnecting);
+    }
+
+    /// <summary>Gives the server back as soon as it has rolled back its transaction, and has been reset.</summary>
+    internal void RollBack()
+    {
+        var server = End();
+        _ = session.Host.Log.WatchAsync(ServerReset.RollBackAsync(server), server.LogName);
+    }
+
+    /// <summary>Closes the server, which cannot be used any more.</summary>
+    internal void Discard(string reason)
+    {
+        var server = End();
+        server.Pool.Discard(server, reason);
+    }
+
+    /// <summary>
+    /// Ends the session with the server's error, because the server was lost or has refused one of dcp's statements.
+    /// The client's state there is unknown. Always returns false, for callers that pass it on.
+    /// </summary>
+    internal bool Fail(string reason, ErrorFields? error)
+    {
+        var lossError = Server!.ConnectionLostError;
+        Discard(error is null ? reason : $"{reason}: {error.Message}");
+        session.Fail(
+            error is null
+                ? lossError
+                : ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint)
+        );
+        return false;
+    }
+
+    /// <summary>Ends the lease because the client moves to another process and takes its server along.</summary>
+    internal ServerConnection? DetachForTransfer() => Server is null ? null : End();
+
+    /// <summary>
+    /// Records the end of a request that shared its transaction with the prepended sync. If it has failed, the server
+    /// has the last client's settings again, and nothing of this one's.
+    /// </summary>
+    internal void EndSharedTransaction(ParameterValues before)
+    {
+        if (HasFailedSinceSync)
+        {
+            Server!.Overrides = before;
+            session.StateTracker?.TakePendingEffects();
+        }
+
+        (ParametersBeforeSync, HasFailedSinceSync) = (null, false);
+    }
+
+    /// <summary>Records a request to a server that had no pending replies.</summary>
+    internal void OnQueryStarted()
+    {
+        IsUnused = false;
+        _isQueryRunning = true;
+        _queryStartedAt = _queryRequestedAt = Server!.LastRequestAt = session.Reactor.Now;
+        if (Server.Replies.Status == TransactionStatus.Idle)
+        {
+            StartedAt = _queryStartedAt;
+            _queryRequestedAt = RequestedAt ??= StartedAt;
+        }
+
+        session.BeginActivity(Activity.Query);
+    }
+
+    /// <summary>Counts the queries that the server has answered, and the transactions that ended with them.</summary>
+    internal void OnQueriesCompleted(int queries, int transactions)
+    {
+        LostServerCount = 0;
+        RequestNumber++;
+        var counters = session.Counters;
+        var now = session.Reactor.Now;
+        var isBusy = _isQueryRunning = Server!.Replies.IsBusy;
+        var elapsed = now - _queryStartedAt;
+        counters.Queries += queries;
+        counters.QueryTime += elapsed;
+        counters.ClientQueryTime += now - _queryRequestedAt;
+        StatementTimer?.OnCompleted(queries, _queryStartedAt - _queryRequestedAt, elapsed);
+        _queryStartedAt = _queryRequestedAt = now;
+        session.BeginActivity(isBusy ? Activity.Query : Activity.None);
+        if (transactions == 0)
+        {
+            counters.Latencies.Record(LatencyKind.Server, elapsed, queries);
+            return;
+        }
+
+        if (!isBusy)
+        {
+            session.ActiveStatements?.OnTransactionEnded();
+            PendingCommit = default;
+        }
+
+        counters.Transactions += transactions;
+        counters.TransactionTime += now - StartedAt;
+        var total = now - (RequestedAt ?? StartedAt);
+        counters.ClientTransactionTime += total;
+        if (queries == transactions && total == elapsed)
+        {
+            counters.Latencies.RecordSingleQuery(elapsed, queries);
+        }
+        else
+        {
+            counters.Latencies.Record(LatencyKind.Server, elapsed, queries);
+            counters.Latencies.Record(LatencyKind.Total, total, transactions);
+        }
+
+        RequestedAt = isBusy ? now : null;
+        StartedAt = now;
+    }
+
+    private ServerConnection End()
+    {
+        var server = Server!;
+        if (PrependedSync is not null || PipelinedProbe is not null)
+            CancelPipelined(server);
+
+        session.StateTracker?.OnTransactionEnded();
+        Sequences.EndLease(session);
+        (ParametersBeforeSync, HasFailedSinceSync, InlineProbe, InlineProbeResult) = (null, false, null, null);
+        Server = null;
+        AwaitsNotification = IsIntercepting = IsUnused = IsOnFastPath = _isQueryRunning = false;
+        session.ToClient.TakeEvents();
+        server.LinkedClientId = 0;
+        server.OnNotification = null;
+        session.ActiveStatements?.Aliases?.Clear();
+        return server;
+    }
+
+    /// <summary>Lets the queue of replies expect the response to a probe that is not needed any more.</summary>
+    private void CancelPipelined(ServerConnection server)
+    {
+        PrependedSync?.End();
+        if (PipelinedProbe is not null)
+            ServerQuery.ExpectExecution(server);
+
+        PipelinedProbe = null;
+    }
+
+    private void ReturnToPool(ServerConnection server, bool isDisconnecting)
+    {
+        if (server.HasNewReports && !server.MatchesReported(server.Overrides))
+            server.DirtyState |= DirtyState.Settings;
+
+        var usedSequence = session.StateTracker is { UsedSequence: true };
+        var action = session.StateTracker?.EndLease(isDisconnecting) ?? ResetAction.None;
+
+        // The client has left before a probe could show whether its code has deallocated all statements.
+        if (action == ResetAction.Reset && server.Dialect.FunctionsCanDeallocate)
+            server.Statements.Invalidate();
+
+        if (action == ResetAction.Deferred && !server.Dialect.CanPipelineReset)
+            action = ResetAction.Reset;
+        else if (action == ResetAction.Deferred)
+            server.DirtyState |= DirtyState.Settings;
+
+        if (action == ResetAction.Close)
+        {
+            Discard("session may have state that cannot be reset");
+            return;
+        }
+
+        End();
+        var runsResetQuery = server.Pool.AlwaysRunsResetQuery || (isDisconnecting && session.Mode == PoolMode.Session);
+        Task? pendingReturn = null;
+        if (runsResetQuery || action == ResetAction.Reset || IsSchemaRefreshDue(server) || IsAuditDue(server))
+            pendingReturn = ResetAndReturnAsync(server, runsResetQuery, action == ResetAction.Reset, isDisconnecting);
+        else
+            server.Pool.Return(server);
+
+        if (usedSequence)
+            Sequences.OnServerReleased(session, server, pendingReturn);
+    }
+
+    /// <summary>Returns a server that has to run something first. Most transactions do not pay for its frame.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private Task ResetAndReturnAsync(
+        ServerConnection server,
+        bool runsResetQuery,
+        bool needsReset,
+        bool isDisconnecting
+    ) =>
+        session.Host.Log.WatchAsync(
+            runsResetQuery
+                ? ServerReset.ReturnAsync(
+                    server,
+                    session.Host.Settings.ServerResetQuery,
+                    needsReset || session.Mode == PoolMode.Session,
+                    IsSchemaRefreshDue(server)
+                )
+                : ServerReset.ReturnAsync(server, needsReset, keepSequences: !isDisconnecting, IsAuditDue(server)),
+            server.LogName
+        );
+
+    private bool IsAuditDue(ServerConnection server) =>
+        session.Reactor.Now >= server.Pool.NextAuditAt
+        && session.StateTracker is not null
+        && SessionAudit.CanRun(server);
+
+    private bool IsSchemaRefreshDue(ServerConnection server) =>
+        (session.StateTracker is not null || session.ReadRouter is not null)
+        && server.Pool.Database.Schema.IsRefreshDue(server.Pool, session.Reactor.Now);
+}

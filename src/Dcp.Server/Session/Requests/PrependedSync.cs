@@ -1,0 +1,269 @@
+using System.Buffers;
+using System.Text;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Resets a server and gives it the client's settings and signed identity, in the packet of the client's request. The
+/// statements usually form a transaction of their own, so the client's ROLLBACK does not undo them. They have no Sync,
+/// so after an error the database skips the request too. It then runs on another server, which <see
+/// cref="SessionSync"/> sets up. One for each client that has needed one.
+/// </summary>
+internal sealed class PrependedSync
+{
+    /// <summary>Longest reply to one of the statements, in bytes.</summary>
+    private const int MaxReplyLength = 32 * 1024;
+
+    [ThreadStatic]
+    private static List<RestoreStep>? s_steps;
+
+    private readonly ClientSession _session;
+
+    /// <summary>A copy of the request, in case it has to run on another server.</summary>
+    private byte[]? _request;
+    private int _length;
+    private bool _isCanceled;
+
+    internal PrependedSync(ClientSession session)
+    {
+        _session = session;
+        session.CancelCallback = () => _isCanceled = true;
+    }
+
+    /// <summary>The statements are written, and not all are answered.</summary>
+    internal bool IsSent => _request is not null;
+
+    /// <summary>
+    /// The number of the request's bytes that were sent behind them. The rest waits for their responses.
+    /// </summary>
+    internal int SentBytes { get; private set; }
+
+    /// <summary>The request reads pg_prepared_statements, which must not show one of dcp's own.</summary>
+    internal bool MustNotCacheStatement { get; set; }
+
+    /// <summary>A prepended sync can do all that this server needs before the client's next request.</summary>
+    internal static bool CanHandle(ClientSession session, ServerConnection server)
+    {
+        var (desired, current) = (session.Overrides, server.Overrides);
+        return server.Dialect.CanPipelineReset
+            && session
+                is {
+                    Mode: not PoolMode.Session,
+                    Migration: null,
+                    IsMovingTransaction: false,
+                    Subscription: null,
+                    Lease.LostServerCount: 0
+                }
+            && !session.Host.IsSuspended
+            && session.ToServer.IsBetweenMessages
+            && IsFullySkippedOnError(session.Connection.Input)
+            && (server.DirtyState != DirtyState.All || (server.SqlPrepared.Count == 0 && server.Channels.IsEmpty))
+            && server.SqlPrepared.CanServe(session.SqlPrepared)
+            && !SessionSync.LacksCustomSettings(session, server)
+            && !MayBeRejected(server.Pool, desired)
+            && session.Channels.Matches(server.Channels)
+            && (desired[SettingNames.SessionUser] ?? current[SettingNames.SessionUser]) is null
+            && (((session.Reported.Rules | server.Reported.Rules) & LexerRules.NonUtf8) == 0 || desired.IsAscii);
+    }
+
+    /// <summary>Writes the statements, unless that has happened. The client's request has to follow at once.</summary>
+    /// <param name="canShareTransaction">
+    /// The request is one statement that can share its transaction, which saves the database BEGIN and COMMIT.
+    /// </param>
+    internal void Send(ServerConnection server, bool canShareTransaction = false)
+    {
+        if (IsSent)
+            return;
+
+        var input = _session.Connection.Input;
+        input.CopyTo(_request = ArrayPool<byte>.Shared.Rent(input.Length));
+        (_length, SentBytes, _isCanceled) = (input.Length, 0, false);
+        var (desired, before) = (_session.Overrides, server.Overrides);
+        var steps = s_steps ??= [];
+        PlanSteps(server, steps);
+        _session.Counters.Restores += desired.Matches(before) ? 0 : 1;
+        var causesReports = (server.DirtyState & DirtyState.Settings) != 0;
+        foreach (var (sql, name, _, _) in steps)
+        {
+            causesReports |= name is null
+                ? sql == SettingsRestore.ResetAll
+                : server.IsReported(name) || ParameterValues.IsRole(name);
+
+            // These count from the beginning of a transaction.
+            canShareTransaction &= name?.Contains("transaction_", StringComparison.OrdinalIgnoreCase) != true;
+        }
+
+        // A function may have deallocated dcp's own statement, and another user may have replaced it.
+        var canCacheStatement =
+            (server.DirtyState & DirtyState.Settings) == 0
+            && !MustNotCacheStatement
+            && _session.Host.Settings.MaxPreparedStatements > 0;
+        var sharesTransaction = canShareTransaction && !causesReports;
+        if (!sharesTransaction)
+            Write(server, new(server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN"));
+
+        foreach (var step in steps)
+            Write(server, step, canCacheStatement);
+
+        if (SignedIdentity.GetOrCreate(_session, server) is { } identity)
+        {
+            identity.Write(server);
+            server.PendingPrependedResponses++;
+        }
+
+        if (!sharesTransaction)
+            Write(server, new("COMMIT"));
+
+        _session.Lease.ParametersBeforeSync = sharesTransaction ? before : null;
+        server.AwaitsParameterStatus |= causesReports;
+        server.OnSettingsRestored(desired, steps);
+        server.Statements.InvalidateUnnamed();
+        server.DirtyState = DirtyState.None;
+        steps.Clear();
+    }
+
+    /// <summary>Records bytes of the request that were sent.</summary>
+    internal void OnBytesSent(int count) => SentBytes += count;
+
+    /// <summary>
+    /// Drops the responses that have arrived. Null if the prepended sync is over, so that the rest is for the client.
+    /// NeedInput: more have to arrive. NeedServer: the prepended sync has failed, and the lease is over.
+    /// </summary>
+    internal RelayResult? Receive(ServerConnection server)
+    {
+        var connection = server.Connection!;
+        MessageScanner scanner = new(MaxReplyLength);
+        while (server.PendingPrependedResponses > 0 && scanner.TryReadComplete(connection.Input, out var length))
+        {
+            var code = (BackendCode)scanner.Type;
+            var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
+            if (code == BackendCode.ErrorResponse)
+                return Fail(server, ErrorFields.TryParse(body, out var error) ? error : null);
+
+            if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
+                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+            else if (!server.TrySkipPrependedResponse(code))
+                server.Abort("unexpected answer from server");
+
+            connection.Consume(length);
+        }
+
+        if (server.PendingPrependedResponses > 0 && connection.Input.Length > MaxReplyLength)
+            server.Abort("unexpected answer from server");
+
+        if (server.PendingPrependedResponses > 0 && connection.IsAlive)
+            return RelayResult.NeedInput;
+
+        // It is unknown whether a lost server has run the request.
+        if (server.PendingPrependedResponses > 0)
+            connection.Consume(connection.Input.Length);
+
+        End();
+        return null;
+    }
+
+    /// <summary>Frees the copy of the request.</summary>
+    internal void End()
+    {
+        if (_request is not null)
+        {
+            _request.AsSpan(0, _length).Clear();
+            ArrayPool<byte>.Shared.Return(_request);
+        }
+
+        (_request, MustNotCacheStatement) = (null, false);
+        _session.Lease.PrependedSync = null;
+    }
+
+    /// <summary>
+    /// After an error, the database skips all messages up to the next Sync. So the input must not have another request
+    /// behind one, and must end with a message after which the database sends its responses.
+    /// </summary>
+    private static bool IsFullySkippedOnError(ReadOnlySpan<byte> input)
+    {
+        while (RetryEligibility.TryReadMessage(input, out var type, out _, out input))
+        {
+            if (type == FrontendCode.Sync || (type == FrontendCode.Query && input.IsEmpty))
+                return input.IsEmpty;
+
+            if (type is not (FrontendCode.Query or FrontendCode.Execute) && !StatementHeader.AppliesTo((byte)type))
+                return false;
+        }
+
+        return false;
+    }
+
+    /// <summary>
+    /// A failed prepended sync costs its server, while <see cref="SessionSync"/> can drop the value and continue.
+    /// </summary>
+    private static bool MayBeRejected(Pool pool, ParameterValues desired)
+    {
+        foreach (var (name, value) in pool.RejectedSettings.Items)
+        {
+            if (desired.Has(name, value))
+                return true;
+        }
+
+        return false;
+    }
+
+    private void PlanSteps(ServerConnection server, List<RestoreStep> steps)
+    {
+        var current = server.Overrides;
+        if (server.DirtyState == DirtyState.All)
+        {
+            foreach (var sql in ServerReset.CrossUserStatements)
+                steps.Add(new(sql));
+
+            server.SequenceOwnerId = _session.Id;
+            current = ParameterValues.Empty;
+        }
+
+        if ((server.DirtyState & DirtyState.Sequences) != 0)
+            steps.Add(new("DISCARD SEQUENCES"));
+
+        var resetsAll = (server.DirtyState & DirtyState.Settings) != 0;
+        if (resetsAll)
+            steps.Add(new(null, "seed", ServerReset.NewSeed()));
+
+        var mustRecheckRole = _session.RoleChosenAt > server.RoleSetAt;
+        SettingsRestore.Plan(
+            server.Pool.Database.Schema.Effects,
+            current,
+            _session.Overrides,
+            steps,
+            mustRecheckRole,
+            resetsAll
+        );
+    }
+
+    private static void Write(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
+    {
+        SettingsRestore.Write(server, step, canCacheStatement);
+        server.PendingPrependedResponses++;
+    }
+
+    /// <summary>Gives the server up, and puts the request back into the input.</summary>
+    private RelayResult Fail(ServerConnection server, ErrorFields? error)
+    {
+        var request = _request.AsSpan(0, Math.Min(SentBytes, _length));
+        server.Replies.OnResponse(BackendCode.ErrorResponse);
+        TransactionReplay.ForgetPrepared(_session, null, request);
+        _session.Retry?.StopRecording();
+        _session.Connection.PrependInput(request);
+        _session.Planner.ClearAnalysis();
+        _session.Lease.LostServerCount++;
+        ClientLoop.DiscardServer(_session, $"could not restore client settings: {error?.Message}");
+
+        // The cancel request was meant for the client's own request, which no server has begun.
+        if (_isCanceled && error?.SqlState == SqlState.QueryCanceled)
+            ClientLoop.RejectRequest(_session);
+
+        return RelayResult.NeedServer;
+    }
+}

@@ -1,0 +1,57 @@
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A request that dcp refuses. The server receives one that fails instead, so that the transaction fails too. The
+/// client gets dcp's reason as the error.
+/// </summary>
+internal sealed class RejectedRequest : ResponseRewriter
+{
+    private readonly ErrorFields _rejection;
+    private readonly string _expectedSqlState;
+
+    private RejectedRequest(ErrorFields rejection, string expectedSqlState)
+    {
+        _rejection = rejection;
+        _expectedSqlState = expectedSqlState;
+    }
+
+    private static ReadOnlySpan<byte> Name => "PGBOUNCER_refused"u8;
+
+    /// <summary>A statement that fails on the server, and shows the reason in its log.</summary>
+    private static ReadOnlySpan<byte> Sql => "/* refused by the pooler: transaction_state = refuse */ refused"u8;
+
+    internal static void SendQuery(ServerConnection server, ErrorFields rejection)
+    {
+        FrontendMessages.WriteQuery(server.Connection!, Sql);
+        RecordSent(server, Request.Query, new RejectedRequest(rejection, SqlState.SyntaxError));
+    }
+
+    internal static void SendParse(ServerConnection server, ErrorFields rejection)
+    {
+        FrontendMessages.WriteParse(server.Connection!, Name, [.. Sql, 0, 0, 0]);
+        RecordSent(server, Request.Parse, new RejectedRequest(rejection, SqlState.SyntaxError));
+    }
+
+    /// <summary>Replaces a Bind or Describe with a Bind of a statement that no server has.</summary>
+    internal static void SendBind(ServerConnection server, ErrorFields rejection)
+    {
+        FrontendMessages.WriteBind(server.Connection!, "", "PGBOUNCER_refused", [], [], []);
+        RecordSent(server, Request.Bind, new RejectedRequest(rejection, SqlState.InvalidStatementName));
+    }
+
+    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
+    {
+        // The error may have another cause, such as a cancel request or a shutdown.
+        if (ErrorFields.TryParse(body, out var serverError) && serverError!.SqlState != _expectedSqlState)
+            return ForwardError(client, body);
+        BackendMessages.WriteErrorResponse(client, _rejection);
+        return true;
+    }
+
+    private static void RecordSent(ServerConnection server, Request request, RejectedRequest rewriter) =>
+        server.Replies.OnSent(new PendingRequest { Request = request, ResponseRewriter = rewriter });
+}

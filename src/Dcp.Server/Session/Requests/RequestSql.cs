@@ -1,0 +1,25 @@
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The SQL text of a message: in the message itself, or known since the client has prepared the statement.
+/// </summary>
+internal static class RequestSql
+{
+    /// <summary>Empty if the message has no text, or if dcp does not know it.</summary>
+    /// <param name="body">If it is incomplete, so is the text.</param>
+    internal static ReadOnlySpan<byte> Get(ClientSession session, FrontendCode type, ReadOnlySpan<byte> body) =>
+        type == FrontendCode.Query ? body
+        : !StatementHeader.TryRead(type, body, out var head) ? default
+        : type == FrontendCode.Parse ? body[head.NameEnd..]
+        : GetPrepared(session, head);
+
+    private static ReadOnlySpan<byte> GetPrepared(ClientSession session, scoped in StatementHeader head) =>
+        head.IsPortal || session.TrackedStatements is not { ClientStatements: var clientStatements } ? default
+        : head.Name.IsEmpty
+            ? clientStatements.HasUnnamedBody ? clientStatements.Unnamed
+                : default
+        : clientStatements.Find(head.Name) is { } clientStatement ? clientStatement.Statement.Body
+        : default;
+}

@@ -1,0 +1,294 @@
+using System.Text;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Gives a newly linked server the state of its client's session: settings and role, statements prepared by SQL, and
+/// channels. The client's request waits meanwhile, because otherwise it could run with the wrong settings. This takes a
+/// round trip, so it is only for the cases that a <see cref="PrependedSync"/> cannot handle.
+/// </summary>
+internal static class SessionSync
+{
+    private const int MaxRejected = 100;
+
+    /// <summary>
+    /// Client and server already have the same state. Equal sets are replaced by one object, which makes the next
+    /// comparison fast.
+    /// </summary>
+    internal static bool IsSynced(ClientSession session, ServerConnection server)
+    {
+        if (server.DirtyState != DirtyState.None || server.Pool.Database.SignsIdentity || session.IsMovingTransaction)
+            return false;
+        if (session.RoleChosenAt > server.RoleSetAt || LacksCustomSettings(session, server))
+            return false;
+        if (
+            ReferenceEquals(session.Overrides, server.Overrides)
+            && ReferenceEquals(session.SqlPrepared, server.SqlPrepared)
+            && ReferenceEquals(session.Channels, server.Channels)
+        )
+            return true;
+        if (
+            !session.Overrides.Matches(server.Overrides)
+            || !server.SqlPrepared.CanServe(session.SqlPrepared)
+            || !session.Channels.Matches(server.Channels)
+        )
+            return false;
+        session.Overrides = server.Overrides = ParameterValues.Canonicalize(session.Overrides, server.Overrides);
+        server.Channels = session.Channels;
+        return true;
+    }
+
+    /// <summary>The client has used custom settings that may not be defined on this server.</summary>
+    internal static bool LacksCustomSettings(ClientSession session, ServerConnection server) =>
+        (session.DefinedCustomSettings & ~server.DefinedCustomSettings) != 0;
+
+    /// <summary>
+    /// Prepares the server. True also if the server was given up before it received anything of the client. False if
+    /// the session has ended.
+    /// </summary>
+    internal static async Task<bool> RunAsync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        session.Lease.PrependedSync?.End();
+        if (server.DirtyState != DirtyState.None && await ResetServerAsync(session, server) is { } isAlive)
+            return isAlive;
+
+        if (session.Migration is { } migration)
+            return await migration.ImportAsync(session);
+
+        server.OnNotification = session.RetainsServer
+            ? NotificationRelay.CreateReader(session, mayBeNewChannel: false)
+            : null;
+        var (error, failedStep) = await RestoreSettingsAsync(session, server);
+        if (error is null && SignedIdentity.GetOrCreate(session, server) is { } identity)
+            error = await identity.SendAsync(server);
+
+        if (error is not null || !server.CanRunQuery)
+            return HandleFailure(session, server, error, failedStep);
+        session.Lease.LostServerCount = 0;
+        if (!server.SqlPrepared.CanServe(session.SqlPrepared))
+        {
+            error = await RestoreSqlPreparedAsync(session, server);
+            if (error is not null)
+                return session.Lease.Fail("could not prepare a client's statements", error);
+        }
+
+        if (!AreChannelsSynced(session, server))
+        {
+            error = await ServerQuery.RunAsync(server, server.Channels.GetSyncSql(session.Channels));
+            if (error is not null)
+                return session.Lease.Fail("could not listen on a client's channels", error);
+            server.Channels = session.Channels;
+        }
+
+        if (session.ReadRouter is { MovedTransaction: { } moved })
+        {
+            if (!await moved.BeginAsync(session, server))
+                return false;
+            if (session.Lease.Server is null)
+                return true;
+        }
+
+        NotificationRelay.Attach(session, server);
+        return true;
+    }
+
+    /// <summary>The server listens to the client's channels, or the client keeps the server because of them.</summary>
+    internal static bool AreChannelsSynced(ClientSession session, ServerConnection server) =>
+        ReferenceEquals(session.Channels, server.Channels)
+        || session.Channels.Matches(server.Channels)
+        || (session.StateTracker is { Pins: var pins } && (pins & StateEffects.Listens) != 0);
+
+    /// <summary>
+    /// Removes other clients' statements. Unlike DEALLOCATE, a Close cannot fail if one is already gone.
+    /// </summary>
+    internal static async Task<ErrorFields?> CloseSqlPreparedAsync(
+        ServerConnection server,
+        SqlPreparedStatements retained
+    )
+    {
+        foreach (var name in server.SqlPrepared.FindObsolete(retained))
+            StatementAliases.SendClose(server, Encoding.UTF8.GetBytes(name));
+
+        return server.Replies.IsBusy ? await ServerQuery.SyncAsync(server) : null;
+    }
+
+    private static async Task<(ErrorFields? Error, RestoreStep? Failed)> RestoreSettingsAsync(
+        ClientSession session,
+        ServerConnection server
+    )
+    {
+        var mustRecheckRole = session.Waiter.IsInLogin || session.RoleChosenAt > server.RoleSetAt;
+        session.Counters.Restores += session.Overrides.Matches(server.Overrides) ? 0 : 1;
+        var (error, failedStep) = await SettingsRestore.RunAsync(server, session.Overrides, mustRecheckRole);
+        while (
+            error is not null && failedStep is { Sql: null, Name: { } name } && IsRejectedByLibrary(server, name, error)
+        )
+        {
+            DropRejectedSetting(session, server.Pool, name, error);
+            (error, failedStep) = await SettingsRestore.RunAsync(server, session.Overrides, mustRecheckRole);
+        }
+
+        if (error is not null)
+            return (error, failedStep);
+
+        session.Overrides = server.Overrides;
+        if (LacksCustomSettings(session, server) && server.Replies.Status == TransactionStatus.Idle)
+        {
+            foreach (
+                var name in session.Pool!.Database.Schema.CustomSettings.GetNames(
+                    session.DefinedCustomSettings & ~server.DefinedCustomSettings
+                )
+            )
+                await server.Defaults.DefineAsync(name);
+
+            server.DefinedCustomSettings |= session.DefinedCustomSettings;
+        }
+
+        server.AwaitsParameterStatus |= !ReferenceEquals(session.Reported, server.Reported);
+        return (null, null);
+    }
+
+    /// <summary>
+    /// A library that another client has loaded rejects a value that a new session accepts. When PostgreSQL loads that
+    /// library in a session, it drops the value with a warning.
+    /// </summary>
+    private static bool IsRejectedByLibrary(ServerConnection server, string name, ErrorFields error) =>
+        server is { IsUsable: true, Dialect.HasLoadableModules: true }
+        && server.Pool.Database.Schema.Effects.IsPlaceholder(name)
+        && error.SqlState
+            is SqlState.InvalidName
+                or SqlState.CannotChangeParameter
+                or SqlState.InvalidParameterValue
+                or SqlState.InsufficientPrivilege
+        && server.HasServed;
+
+    private static void DropRejectedSetting(ClientSession session, Pool pool, string name, ErrorFields error)
+    {
+        if (pool.RejectedSettings.Count < MaxRejected)
+            pool.RejectedSettings = pool.RejectedSettings.With(name, session.Overrides[name]!);
+
+        if (session.LoginValues.Overrides[name] == session.Overrides[name])
+            session.LoginValues = session.LoginValues with { Overrides = session.LoginValues.Overrides.Without(name) };
+
+        session.Overrides = session.Overrides.Without(name);
+        session.DefinedCustomSettings &= ~pool.Database.Schema.CustomSettings.GetBit(name);
+        if (!session.Waiter.IsInLogin)
+            BackendMessages.WriteNoticeResponse(
+                session.Connection,
+                ErrorFields.Create("WARNING", error.SqlState, error.Message, error.Detail, error.Hint)
+            );
+    }
+
+    /// <summary>
+    /// Removes the server's dirty state. Null if it is clean now; otherwise as <see cref="RunAsync"/>.
+    /// </summary>
+    private static async Task<bool?> ResetServerAsync(ClientSession session, ServerConnection server)
+    {
+        var keepsSequences = (server.DirtyState & DirtyState.Sequences) == 0;
+        if (await ServerReset.RunAsync(server, keepsSequences) is not { } error)
+        {
+            server.Link(session.Id, session.RequestedAt);
+            return null;
+        }
+
+        return TryAnotherServer(session, $"session could not be reset: {error.Message}", server.Connection!.IsAlive)
+            || session.Lease.Fail("session could not be reset", error);
+    }
+
+    /// <summary>Handles a refused setting or a lost server, whose state is now uncertain.</summary>
+    private static bool HandleFailure(
+        ClientSession session,
+        ServerConnection server,
+        ErrorFields? error,
+        RestoreStep? failedStep
+    )
+    {
+        const string reason = "invalid server parameter";
+        var lease = session.Lease;
+        var canSwitchServer =
+            server.Replies.Status == TransactionStatus.Idle && (lease.IsUnused || !session.RetainsServer);
+        if (error?.SqlState == SqlState.QueryCanceled && canSwitchServer && !session.Waiter.IsInLogin)
+        {
+            // The cancel request was meant for the client's own request, which no server has begun.
+            lease.Discard(reason);
+            ClientLoop.RejectRequest(session);
+            return true;
+        }
+
+        // Only the client's own values are its own fault. The other steps remove those of earlier clients.
+        var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
+        var isCausedByOtherClient =
+            failedStep is { Sql: not null }
+            || (
+                failedStep?.Name is { } name
+                && server.HasUsedTempTables
+                && SettingNames.AreEqual(name, SettingNames.TempBuffers)
+            );
+        return (
+                canSwitchServer
+                && (isLost || isCausedByOtherClient)
+                && TryAnotherServer(session, error?.Message ?? ServerConnection.CrashedMessage, !isLost)
+            ) || lease.Fail(reason, error);
+    }
+
+    /// <summary>Closes a server that has received nothing of the client's request. False after too many.</summary>
+    /// <param name="isTainted">The server is alive, but earlier clients have made it useless for this one.</param>
+    internal static bool TryAnotherServer(ClientSession session, string reason, bool isTainted)
+    {
+        if (++session.Lease.LostServerCount >= (isTainted ? Lease.MaxTaintedServers : Lease.MaxLostServers))
+            return false;
+
+        if (session.Waiter.IsInLogin)
+            session.Lease.Discard(reason);
+        else
+            ClientLoop.DiscardServer(session, reason);
+
+        return true;
+    }
+
+    /// <summary>
+    /// Makes the server prepare the statements that the client has prepared by SQL, each with the settings that it had
+    /// then, and remove any others. A statement that cannot be prepared now is tried again with the next lease.
+    /// </summary>
+    private static async Task<ErrorFields?> RestoreSqlPreparedAsync(ClientSession session, ServerConnection server)
+    {
+        if (await CloseSqlPreparedAsync(server, session.SqlPrepared) is { } error)
+            return error;
+
+        List<SqlPreparedStatement> prepared = [];
+        foreach (var text in session.SqlPrepared.All)
+        {
+            if (server.SqlPrepared.Find(text.Name) is { } current && current.CanServe(text))
+            {
+                prepared.Add(current);
+                continue;
+            }
+
+            var scope = session
+                .Overrides.Where(name => !SqlPreparedStatement.IsScopeSetting(name))
+                .WithAll(ParameterValues.From(text.Scope));
+            var prepareError = (await SettingsRestore.RunAsync(server, scope)).Error
+                ?? await ServerQuery.RunAsync(server, text.Sql);
+            if (prepareError is null)
+                prepared.Add(text with { PreparedAt = LogicalClock.Next() });
+            else if (!server.IsUsable)
+                return prepareError;
+            else
+                text.Error = ErrorFields.Create(
+                    "ERROR",
+                    prepareError.SqlState,
+                    prepareError.Message,
+                    prepareError.Detail,
+                    prepareError.Hint
+                );
+        }
+
+        server.SqlPrepared = SqlPreparedStatements.From(prepared);
+        server.AwaitsParameterStatus = true;
+        return (await SettingsRestore.RunAsync(server, session.Overrides)).Error;
+    }
+}

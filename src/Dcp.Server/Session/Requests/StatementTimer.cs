@@ -1,0 +1,206 @@
+using System.Buffers.Text;
+using Dcp.Server.Config;
+using Dcp.Server.QueryStats;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Times the statements of one client: for the log of slow ones (log_slow_statements), for the list of those that take
+/// most time (track_statements), and for traces (otlp_traces_endpoint). On the client's reactor.
+/// </summary>
+internal sealed class StatementTimer
+{
+    private readonly ClientSession _session;
+    private readonly StatementOwner _owner;
+    private readonly QueryStatsTable _stats;
+    private readonly SentStatements _sent;
+
+    /// <summary>The time from which a call is logged, in ticks of the clock.</summary>
+    private long _slowThreshold;
+    private bool _tracksStats;
+
+    /// <summary>The share of calls that are sent as spans, from 0 to 1; null if none are.</summary>
+    private double? _sampleRatio;
+
+    private long? _blockedAt;
+    private long _blockedTicks;
+    private long _rows;
+    private int _errors;
+    private string? _sqlState;
+
+    private StatementTimer(ClientSession session)
+    {
+        _session = session;
+        _owner = new StatementOwner(session.Pool!.Database.Name, session.Pool.User.Name);
+        _stats = session.Host.GetQueryStats(session.Reactor);
+        _sent = new SentStatements(session, _owner, _stats);
+    }
+
+    /// <summary>The client has logged in, or a setting may have changed.</summary>
+    internal static void Configure(ClientSession session)
+    {
+        var settings = session.Host.Settings;
+        var traces = session.Host.Registry.Config.Metrics is { TracesEndpoint: not null } metrics ? metrics : null;
+        var timer =
+            settings.LogSlowStatements > TimeSpan.Zero || settings.TrackStatements || traces is not null
+                ? session.Lease.StatementTimer ?? new StatementTimer(session)
+                : null;
+        timer?.Configure(settings, traces);
+        session.Lease.StatementTimer = session.ToClient.StatementTimer = timer;
+    }
+
+    private void Configure(PoolerSettings settings, MetricsConfig? traces)
+    {
+        var threshold = settings.LogSlowStatements;
+        _slowThreshold = threshold > TimeSpan.Zero ? _session.Reactor.ToTicks(threshold) : long.MaxValue;
+        _tracksStats = settings.TrackStatements;
+        _sampleRatio = traces?.TraceSampleRate;
+        _sent.ReadsTraces = traces is not null;
+    }
+
+    /// <inheritdoc cref="SentStatements.Scan(ReadOnlySpan{byte}, bool)"/>
+    internal void OnClientInput(ReadOnlySpan<byte> input, bool isServerIdle)
+    {
+        if (isServerIdle)
+        {
+            Reset();
+            _blockedAt = null;
+        }
+
+        _sent.Scan(input, isServerIdle);
+    }
+
+    /// <inheritdoc cref="SentStatements.OnBytesSent"/>
+    internal void OnBytesSent(int count) => _sent.OnBytesSent(count);
+
+    /// <summary>The server's input is about to be passed on, unless the client is slow to read.</summary>
+    internal void OnServerInput(bool isBlocked)
+    {
+        var now = _session.Reactor.Now;
+        if (isBlocked)
+        {
+            _blockedAt ??= now;
+        }
+        else if (_blockedAt is { } since)
+        {
+            _blockedTicks += now - since;
+            _blockedAt = null;
+        }
+    }
+
+    /// <summary>A statement has returned or changed rows.</summary>
+    /// <param name="tag">The body of CommandComplete, which ends with their number.</param>
+    internal void OnCommandComplete(ReadOnlySpan<byte> tag)
+    {
+        if (Utf8Parser.TryParse(tag[(tag.LastIndexOf((byte)' ') + 1)..], out long rows, out _))
+            _rows += rows;
+    }
+
+    /// <summary>A statement has failed.</summary>
+    /// <param name="error">The body of ErrorResponse; empty if it is long.</param>
+    internal void OnError(ReadOnlySpan<byte> error)
+    {
+        _errors++;
+        if (_sampleRatio is not null)
+            _sqlState ??= ErrorFields.TryParse(error, out var fields) ? fields!.SqlState : "";
+    }
+
+    /// <summary>Requests are answered. Ticks of the clock.</summary>
+    /// <param name="requests">The number of requests that were answered at this moment.</param>
+    /// <param name="waited">Time until the client had a server.</param>
+    /// <param name="elapsed">Time from then on.</param>
+    internal void OnCompleted(int requests, long waited, long elapsed)
+    {
+        var sending = Math.Min(_blockedTicks, elapsed);
+        CallStats stats = new()
+        {
+            Errors = _errors,
+            Rows = _rows,
+            WaitTime = waited,
+            DatabaseTime = elapsed - sending,
+            SendTime = sending,
+            MaxTime = waited + elapsed,
+        };
+        var main = _sent.Dequeue();
+        for (; requests > 1; requests--)
+        {
+            (main, var other) = SentStatement.OrderByRole(main, _sent.Dequeue());
+            Record(other, default, null);
+        }
+
+        Record(main, stats, _sqlState);
+        Reset();
+    }
+
+    /// <summary>
+    /// The session ends before the response to its request. Ticks of the clock, as in <see cref="OnCompleted"/>.
+    /// </summary>
+    internal void OnAbandoned(long waited, long elapsed)
+    {
+        if (_errors == 0)
+            OnError(default);
+        OnCompleted(1, waited, elapsed);
+    }
+
+    private void Reset()
+    {
+        _blockedTicks = _rows = _errors = 0;
+        _sqlState = null;
+    }
+
+    private void Record(in SentStatement sent, CallStats stats, string? error)
+    {
+        if (sent.Entry is not { } entry)
+            return;
+        stats.Calls = sent.IsCall ? 1 : 0;
+        if (_tracksStats)
+            _stats.Add(entry, stats);
+        if (stats.TotalTime >= _slowThreshold)
+            LogSlow(entry, stats);
+        if (_sampleRatio is { } sampleRatio && sent.IsCall && IsSampled(sent.Trace, sampleRatio))
+            _session.Host.Spans.Add(CreateSpan(sent, stats, error));
+    }
+
+    private void LogSlow(QueryStatsEntry entry, in CallStats stats)
+    {
+        var (total, waiting, sending) = (
+            ToTimeSpan(stats.TotalTime),
+            ToTimeSpan(stats.WaitTime),
+            ToTimeSpan(stats.SendTime)
+        );
+        _session.Host.Log.Note(
+            $"{_session.LogName} slow statement: {ToMilliseconds(total)} ms ({ToMilliseconds(waiting)} waiting for a server, "
+                + $"{ToMilliseconds(total - waiting - sending)} in the database, {ToMilliseconds(sending)} sending): {entry.Fingerprint.Text}"
+        );
+    }
+
+    /// <summary>All statements of a trace are sent, or none.</summary>
+    private static bool IsSampled(TraceParent trace, double sampleRatio) =>
+        trace.IsSampled
+        || (sampleRatio > 0 && (trace.IsPresent ? trace.SamplingValue : Random.Shared.NextDouble()) < sampleRatio);
+
+    private StatementSpan CreateSpan(in SentStatement sent, in CallStats stats, string? error)
+    {
+        var reactor = _session.Reactor;
+        var server = _session.Lease.Server!;
+        return new StatementSpan(_owner, sent.Entry!.Fingerprint)
+        {
+            Parent = sent.Trace,
+            End = reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(reactor.Now),
+            WaitTime = ToTimeSpan(stats.WaitTime),
+            DatabaseTime = ToTimeSpan(stats.DatabaseTime),
+            SendTime = ToTimeSpan(stats.SendTime),
+            Rows = stats.Rows,
+            Error = error,
+            Host = server.Target is { IsUnix: true } socket ? socket.SocketPath : server.Target?.Host ?? "",
+            Port = server.Target is { IsUnix: false } target ? target.Port : 0,
+            SystemName = server.Dialect.TelemetryName,
+        };
+    }
+
+    private TimeSpan ToTimeSpan(long ticks) => _session.Reactor.Elapsed(0, ticks);
+
+    private static long ToMilliseconds(TimeSpan time) => (long)Math.Round(time.TotalMilliseconds);
+}

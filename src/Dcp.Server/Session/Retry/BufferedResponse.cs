@@ -1,0 +1,162 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The part of a response that has arrived. It stays unread in the server's input while the request may have to run
+/// again, so the client has received nothing of it.
+/// </summary>
+internal struct BufferedResponse
+{
+    /// <summary>Longest response that is held, in bytes.</summary>
+    internal const int MaxLength = 16 * 1024;
+
+    /// <summary>The response is complete, with nothing behind it.</summary>
+    internal bool IsComplete { get; private set; }
+
+    /// <summary>
+    /// More of the response can be awaited. False if it is too long, is part of a COPY or changes parameters.
+    /// </summary>
+    internal bool IsPartial { get; private set; }
+
+    /// <summary>The response contains more than confirmations and an error.</summary>
+    internal bool HasResults { get; private set; }
+
+    /// <summary>The response contains a committed transaction, even if an error follows it.</summary>
+    internal bool HasCommitted { get; private set; }
+
+    internal ErrorFields? Error { get; private set; }
+
+    /// <summary>The status after a complete response.</summary>
+    internal TransactionStatus Status { get; private set; }
+
+    /// <summary>
+    /// A hash of everything in a complete response that the client can see. Replies to dcp's own queries, and messages
+    /// that only confirm a preparation, are left out.
+    /// </summary>
+    internal byte[]? Hash { get; private set; }
+
+    /// <param name="isQuery">The request is a Query, so the client itself asked for the row description.</param>
+    /// <param name="hash">Calculates <see cref="Hash"/>; null if that is not needed.</param>
+    /// <param name="includeResults">Read on after the first result.</param>
+    internal static BufferedResponse Peek(
+        ServerConnection server,
+        bool isQuery,
+        IncrementalHash? hash,
+        bool includeResults = true
+    )
+    {
+        var input = server.Connection!.Input;
+        BufferedResponse response = default;
+        if (input.Length > MaxLength)
+            return response;
+        var (canBuffer, isReady) = (true, false);
+        var offset = 0;
+        MessageScanner scanner = new(int.MaxValue);
+        while (
+            canBuffer
+            && !isReady
+            && (includeResults || !response.HasResults)
+            && scanner.TryReadComplete(input[offset..], out var length)
+        )
+        {
+            var code = (BackendCode)scanner.Type;
+            // The server reports what a prepended sync has changed, whether or not the request has failed.
+            canBuffer =
+                (code == BackendCode.ParameterStatus && server.AwaitsParameterStatus)
+                || response.TryAddMessage(
+                    code,
+                    input.Slice(offset + MessageScanner.HeaderSize, scanner.BodyLength),
+                    isQuery,
+                    hash
+                );
+            isReady = code == BackendCode.ReadyForQuery;
+            offset += length;
+        }
+
+        response.Hash = hash?.GetHashAndReset();
+        response.IsComplete = canBuffer && isReady && offset == input.Length;
+        response.IsPartial = canBuffer && !isReady && server.Connection.IsAlive;
+        return response;
+    }
+
+    /// <summary>
+    /// Consumes the whole response, which is in the input, without sending it to the client. False if it does not match
+    /// the requests.
+    /// </summary>
+    internal static bool TryDiscard(ServerConnection server)
+    {
+        var input = server.Connection!.Input;
+        for (var offset = 0; offset < input.Length; )
+        {
+            while (server.Replies.TryDequeueSynthetic(out _)) { }
+
+            var code = (BackendCode)input[offset];
+            if (
+                code == BackendCode.ParameterStatus
+                && RetryEligibility.TryReadMessage(input[offset..], out _, out var body, out _)
+                && ParameterStatusMessage.TryParse(body, out var status)
+            )
+                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+
+            var isExpected =
+                code == BackendCode.ReadyForQuery
+                    ? server.Replies.OnReadyForQuery((TransactionStatus)input[offset + MessageScanner.HeaderSize])
+                    : server.Replies.OnResponse(code);
+            if (!isExpected)
+                break;
+            offset += BinaryPrimitives.ReadInt32BigEndian(input[(offset + 1)..]) + 1;
+        }
+
+        server.Connection.Consume(input.Length);
+        return server.Replies is { IsBusy: false, NeedsResync: false };
+    }
+
+    /// <summary>False if the response cannot be held.</summary>
+    private bool TryAddMessage(BackendCode code, ReadOnlySpan<byte> body, bool isQuery, IncrementalHash? hash)
+    {
+        switch (code)
+        {
+            case BackendCode.ParseComplete
+            or BackendCode.BindComplete
+            or BackendCode.CloseComplete
+            or BackendCode.NoData
+            or BackendCode.ParameterDescription:
+                return true;
+            case BackendCode.RowDescription when !isQuery:
+                return true;
+            case BackendCode.RowDescription or BackendCode.NoticeResponse:
+                break;
+            case BackendCode.ErrorResponse when ErrorFields.TryParse(body, out var error):
+                Error ??= error;
+                break;
+            case BackendCode.ReadyForQuery when body.Length == 1:
+                Status = (TransactionStatus)body[0];
+                break;
+            case BackendCode.DataRow
+            or BackendCode.CommandComplete
+            or BackendCode.EmptyQueryResponse
+            or BackendCode.PortalSuspended
+            or BackendCode.FunctionCallResponse:
+                HasResults = true;
+                HasCommitted |= code == BackendCode.CommandComplete && CommandTag.IsCommit(body);
+                break;
+            default:
+                HasResults = true;
+                return false;
+        }
+
+        if (hash is null)
+            return true;
+        Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
+        header[0] = (byte)code;
+        BinaryPrimitives.WriteInt32BigEndian(header[1..], body.Length);
+        hash.AppendData(header);
+        hash.AppendData(body);
+        return true;
+    }
+}

@@ -1,0 +1,69 @@
+using System.Buffers;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The requests of a transaction, with a hash of each response. The last request is the present one, which is not
+/// answered yet. They may contain secrets of the client, so they are cleared after use.
+/// </summary>
+internal sealed class RecordedRequests
+{
+    /// <summary>Longest transaction that can run again: its requests together, in bytes.</summary>
+    internal const int MaxLength = 64 * 1024;
+
+    private readonly List<(int End, byte[] ResponseHash)> _completed = [];
+    private byte[] _bytes = [];
+    private int _end;
+
+    /// <summary>The number of requests before the present one.</summary>
+    internal int CompletedCount => _completed.Count;
+
+    internal ReadOnlySpan<byte> Current => _bytes.AsSpan(GetOffset(CompletedCount).._end);
+
+    /// <summary>Returns an earlier request, with the hash of its response.</summary>
+    internal ReadOnlySpan<byte> Get(int index, out byte[] responseHash)
+    {
+        (var end, responseHash) = _completed[index];
+        return _bytes.AsSpan(GetOffset(index)..end);
+    }
+
+    /// <summary>Sets the present request. False if the transaction is too long.</summary>
+    internal bool TryBegin(ReadOnlySpan<byte> request)
+    {
+        var start = GetOffset(CompletedCount);
+        if (start + request.Length > MaxLength)
+            return false;
+        _end = start + request.Length;
+        if (_end > _bytes.Length)
+        {
+            var larger = ArrayPool<byte>.Shared.Rent(_end);
+            _bytes.AsSpan(0, start).CopyTo(larger);
+            ReturnBuffer();
+            _bytes = larger;
+        }
+
+        request.CopyTo(_bytes.AsSpan(start));
+        return true;
+    }
+
+    /// <summary>Records the response to the present request. The next one follows.</summary>
+    internal void CompleteCurrent(byte[] hash) => _completed.Add((_end, hash));
+
+    internal void Clear()
+    {
+        _completed.Clear();
+        _end = 0;
+        ReturnBuffer();
+    }
+
+    private int GetOffset(int index) => index == 0 ? 0 : _completed[index - 1].End;
+
+    private void ReturnBuffer()
+    {
+        if (_bytes.Length == 0)
+            return;
+        Array.Clear(_bytes);
+        ArrayPool<byte>.Shared.Return(_bytes);
+        _bytes = [];
+    }
+}

@@ -1,0 +1,481 @@
+using System.Security.Cryptography;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The reasons to run a request again. <see cref="RetryEligibility.GetPossibleReasons"/> knows the requests, and
+/// <see cref="RequestRetry"/> the signs in their responses.
+/// </summary>
+/// <remarks>
+/// <code>
+/// reason       request                              sign in the response                 runs again          at most
+/// Ended        first on a server that was idle      the end, before the probe's reply;  on another server   5 times
+///                                                   or 57P05 first, then the end
+/// Drained      on CockroachDB, nothing behind it    57P01 alone, then the end          on another server   5 times
+/// Refused      on a standby, in a transaction       an error of standbys, or the end   on the primary      once
+///              that has read nothing
+/// Stale        prepares or describes a statement    0A000                              with a new one      once
+///              that the server has already
+/// Evicted      uses a statement on CockroachDB      26000                              prepared again      once
+/// Statement    a single SELECT, INSERT or similar   40001                              after a pause       by setting
+/// Transaction  in a transaction block               40001                              from the beginning  by setting
+/// </code>
+/// </remarks>
+[Flags]
+internal enum RetryReasons : byte
+{
+    None = 0,
+    ClosedWhileIdle = 1,
+    NodeDraining = 2,
+    StandbyRejected = 4,
+    StalePlan = 8,
+    StatementEvicted = 16,
+    StatementConflict = 32,
+    TransactionConflict = 64,
+}
+
+/// <summary>
+/// Runs a client's request again, if its response has one of the <see cref="RetryReasons"/>. The response stays unread
+/// until all are ruled out, so the client has received nothing of it. A single statement is a transaction with one
+/// request: for a longer one, the record also has the earlier requests. One for each client that needed one; on its
+/// reactor.
+/// </summary>
+internal sealed class RequestRetry(ClientSession session)
+{
+    /// <summary>Limit of servers that end before they begin a request. More do not drain at the same time.</summary>
+    private const int MaxServerSwitches = 5;
+
+    private const RetryReasons Conflicts = RetryReasons.StatementConflict | RetryReasons.TransactionConflict;
+
+    private readonly RecordedRequests _requests = new();
+    private readonly LivenessProbe _livenessProbe = new(session);
+    private IncrementalHash? _hash;
+
+    /// <summary>The reasons that may apply to the present request, and the one that does.</summary>
+    private RetryReasons _possibleReasons;
+    private RetryReasons _reason;
+    private ErrorFields? _error;
+    private TransactionStatus _status;
+
+    /// <summary>Bytes of the client's input that were sent since the request began.</summary>
+    private int _sentBytes;
+
+    /// <summary>The request is back in the input.</summary>
+    private bool _isRequeued;
+
+    /// <summary>The server has prepared the request's statement again.</summary>
+    private bool _isReprepared;
+
+    /// <summary>The number of servers that have ended before they began the request.</summary>
+    private int _serverSwitchCount;
+
+    /// <summary>The number of times that the transaction or single statement has run again after 40001.</summary>
+    private int _retryCount;
+
+    /// <summary>The verdict on the part of a response that has arrived.</summary>
+    internal enum Decision : byte
+    {
+        /// <summary>The response is for the client.</summary>
+        Forward,
+
+        /// <summary>More of the response is needed to decide.</summary>
+        Wait,
+
+        /// <summary>The request has to run again.</summary>
+        Retry,
+    }
+
+    /// <inheritdoc cref="LivenessProbe.IsPending"/>
+    internal bool AwaitsLivenessProbe => _livenessProbe.IsPending;
+
+    /// <summary>
+    /// The client has received nothing of the response to the present request, of which there is a copy.
+    /// </summary>
+    internal bool IsBuffering { get; private set; }
+
+    /// <summary>A pause between two runs. Meanwhile the client keeps the server, which has nothing to do.</summary>
+    internal bool IsBackingOff { get; private set; }
+
+    /// <summary>Copies the next request, which is about to be sent. False if it cannot run again.</summary>
+    internal bool TryBegin(ServerConnection server)
+    {
+        var input = session.Connection.Input;
+        var possible = RetryEligibility.GetPossibleReasons(session, server, input);
+        // Requests may have arrived behind it since it ran first.
+        if (_isRequeued)
+            possible |= _possibleReasons & (RetryReasons.NodeDraining | RetryReasons.StatementConflict);
+        else if (server.Replies.Status == TransactionStatus.Idle)
+            Reset();
+        if (_isReprepared)
+            possible &= ~(RetryReasons.StalePlan | RetryReasons.StatementEvicted);
+        _isRequeued = false;
+        _possibleReasons = possible;
+        var length = possible == RetryReasons.None ? 0 : RetryEligibility.GetFirstRequestLength(input);
+        if (length == 0 || !_requests.TryBegin(input[..length]))
+        {
+            StopRecording();
+            return false;
+        }
+
+        (_sentBytes, IsBuffering) = (0, true);
+        session.RecordingRetry = IsPossible(RetryReasons.TransactionConflict) ? this : null;
+        _livenessProbe.Begin(server, IsPossible(RetryReasons.ClosedWhileIdle));
+        return true;
+    }
+
+    /// <summary>
+    /// Copies the next read, which the relay sends to a standby. False if it must be intercepted, or cannot run
+    /// again.
+    /// </summary>
+    internal bool TryBeginRead(ServerConnection server)
+    {
+        var reasons = RetryEligibility.GetPossibleReasons(session, server, session.Connection.Input);
+        if ((reasons & ~RetryReasons.ClosedWhileIdle) != RetryReasons.StandbyRejected)
+            return false;
+        // If the server has ended unnoticed, the copy runs on the primary.
+        session.Lease.MarkUsed();
+        if (!TryBegin(server))
+            return false;
+        _sentBytes = _requests.Current.Length;
+        return true;
+    }
+
+    /// <summary>Counts bytes of the client's input that went to the server.</summary>
+    internal void OnBytesSent(int count) => _sentBytes += count;
+
+    /// <summary>Checks the reply to the liveness probe, if one was sent.</summary>
+    internal Decision CheckLiveness(ServerConnection server) =>
+        AwaitsLivenessProbe ? CheckServerClosed(server, RetryReasons.ClosedWhileIdle) : Decision.Forward;
+
+    /// <summary>Looks at the part of the response that has arrived, without consuming it.</summary>
+    internal Decision InspectResponse(ServerConnection server)
+    {
+        if (AwaitsLivenessProbe)
+        {
+            var decision = CheckServerClosed(server, RetryReasons.ClosedWhileIdle);
+            if (AwaitsLivenessProbe || decision != Decision.Forward)
+                return decision;
+        }
+
+        // In a batch without its Sync, the server has only answered dcp's own queries.
+        if (server.Replies.IsBatchOpen)
+            return Decision.Forward;
+        if (
+            IsPossible(RetryReasons.ClosedWhileIdle)
+            && CheckServerClosed(server, RetryReasons.ClosedWhileIdle) is var timeout and not Decision.Forward
+        )
+            return timeout;
+        if (
+            IsPossible(RetryReasons.NodeDraining)
+            && CheckServerClosed(server, RetryReasons.NodeDraining) is var end and not Decision.Forward
+        )
+            return end;
+        if ((_possibleReasons & ~(RetryReasons.ClosedWhileIdle | RetryReasons.NodeDraining)) == 0)
+            return Decision.Forward;
+        var hash = IsPossible(RetryReasons.TransactionConflict)
+            ? _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
+            : null;
+        var isQuery = _requests.Current[0] == (byte)FrontendCode.Query;
+        var canSwitchServer = IsPossible(RetryReasons.StandbyRejected) && session.ReadRouter!.CanFallBack;
+        var response = BufferedResponse.Peek(
+            server,
+            isQuery,
+            hash,
+            includeResults: canSwitchServer || IsPossible(Conflicts)
+        );
+        if (response.IsPartial && (canSwitchServer || IsUndecided(response)))
+            return Decision.Wait;
+        (_reason, _error, _status) = (FindReason(server, response, canSwitchServer), response.Error, response.Status);
+        if (_reason != RetryReasons.None)
+            return Decision.Retry;
+        RecordOutcome(response);
+        return Decision.Forward;
+    }
+
+    /// <summary>
+    /// Puts the request back into the input. NeedInput: it runs on this server. NeedServer: it waits for another one.
+    /// ResponseComplete: the client has been told of the failure after all. SessionEnded: the session has ended.
+    /// </summary>
+    internal async Task<RelayResult> RunAsync(ServerConnection server)
+    {
+        switch (_reason)
+        {
+            case RetryReasons.ClosedWhileIdle:
+                return RetryUnstarted(server, "closed while idle: retrying on another connection");
+            case RetryReasons.NodeDraining:
+                server.HasSentShutdown = true;
+                return RetryUnstarted(server, "node is draining: retrying on another connection");
+            case RetryReasons.StandbyRejected:
+                return RetryOnPrimary(server);
+        }
+
+        session.StateTracker?.OnEvents(RelayEvents.Failed);
+        var isDiscarded = BufferedResponse.TryDiscard(server);
+        if ((_reason & Conflicts) != 0)
+            return isDiscarded && await RetryConflictAsync(server) is { } result ? result : await GiveUpAsync(server);
+        Reprepare(server);
+        Requeue();
+        return RelayResult.NeedInput;
+    }
+
+    /// <summary>The response goes to the client.</summary>
+    internal void End()
+    {
+        _livenessProbe.End();
+        _isRequeued = IsBuffering = false;
+        if (session.RecordingRetry is null)
+            _requests.Clear();
+    }
+
+    /// <summary>Drops the record, because the server received something that is not in it.</summary>
+    internal void StopRecording()
+    {
+        session.RecordingRetry = null;
+        End();
+    }
+
+    /// <summary>Frees everything at the end of the session.</summary>
+    internal void Release()
+    {
+        StopRecording();
+        _hash?.Dispose();
+        _hash = null;
+    }
+
+    private bool IsPossible(RetryReasons reason) => (_possibleReasons & reason) != 0;
+
+    private void Reset()
+    {
+        _requests.Clear();
+        (_retryCount, _serverSwitchCount, _isReprepared) = (0, 0, false);
+    }
+
+    /// <summary>Checks whether the server has ended without beginning the request.</summary>
+    private Decision CheckServerClosed(ServerConnection server, RetryReasons reason)
+    {
+        _reason = reason;
+        var decision = _livenessProbe.Check(server, reason);
+        // Data of a COPY behind the request cannot be put back.
+        var canSwitchServer = _serverSwitchCount < MaxServerSwitches && _sentBytes <= _requests.Current.Length;
+        return decision == Decision.Retry && !canSwitchServer ? Decision.Forward : decision;
+    }
+
+    /// <summary>A response with results can only be taken back if all of it is held, which is for conflicts.</summary>
+    private bool IsUndecided(in BufferedResponse response) =>
+        response.Error is not { IsFatal: true } && (IsPossible(Conflicts) || !response.HasResults);
+
+    private RetryReasons FindReason(ServerConnection server, in BufferedResponse response, bool canSwitchServer)
+    {
+        var reason = !response.IsComplete
+            ? RetryReasons.None
+            : response.Error?.SqlState switch
+            {
+                SqlState.SerializationFailure when _retryCount < GetMaxRetries(ClassifyConflict(response)) =>
+                    ClassifyConflict(response),
+                SqlState.FeatureNotSupported => _possibleReasons & RetryReasons.StalePlan,
+                SqlState.InvalidStatementName => _possibleReasons & RetryReasons.StatementEvicted,
+                _ => RetryReasons.None,
+            };
+        if (reason != RetryReasons.None || !IsPossible(RetryReasons.StandbyRejected))
+            return reason;
+        if (canSwitchServer)
+            return PrimaryFallback.IsRequired(server, response) ? RetryReasons.StandbyRejected : RetryReasons.None;
+        PrimaryFallback.RecordResponse(session.ReadRouter!, response);
+        return RetryReasons.None;
+    }
+
+    /// <summary>
+    /// The kind of conflict, if the response is one. None if something may be committed: a part of several statements
+    /// outside of a transaction block, or a transaction before this one.
+    /// </summary>
+    private RetryReasons ClassifyConflict(in BufferedResponse response) =>
+        IsPossible(RetryReasons.StatementConflict) ? RetryReasons.StatementConflict
+        : response.HasCommitted || (response.Status == TransactionStatus.Idle && _requests.CompletedCount == 0)
+            ? RetryReasons.None
+        : _possibleReasons & RetryReasons.TransactionConflict;
+
+    private int GetMaxRetries(RetryReasons conflict) =>
+        conflict switch
+        {
+            not RetryReasons.None when RetryBackoff.AreRetriesSuspended(session) => 0,
+            RetryReasons.StatementConflict => session.Pool!.Settings.RetrySerialization,
+            RetryReasons.TransactionConflict => session.Pool!.Settings.RetryTransactions,
+            _ => 0,
+        };
+
+    private void CountFailure(RetryReasons conflict)
+    {
+        if (conflict == RetryReasons.StatementConflict)
+            session.Counters.RetriesExhausted++;
+        else if (conflict == RetryReasons.TransactionConflict)
+            session.Counters.TransactionRetriesExhausted++;
+    }
+
+    /// <summary>Counts the outcome, and keeps the response's hash if the transaction continues.</summary>
+    private void RecordOutcome(in BufferedResponse response)
+    {
+        if (response.Error?.SqlState == SqlState.SerializationFailure)
+            CountFailure(ClassifyConflict(response));
+        else if (_retryCount > 0 && response.Error is null && IsPossible(RetryReasons.StatementConflict))
+            session.Counters.RetriesSucceeded++;
+        else if (_retryCount > 0 && response.HasCommitted)
+            session.Counters.TransactionsRecovered++;
+
+        // What is committed must not run twice.
+        if (response is { IsComplete: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle })
+            _requests.CompleteCurrent(hash);
+        else
+            session.RecordingRetry = null;
+    }
+
+    /// <summary>
+    /// Leaves the server, which has not begun the request. Changes to prepared statements that were expected from the
+    /// request are undone, as after any error.
+    /// </summary>
+    private RelayResult RetryUnstarted(ServerConnection server, string reason)
+    {
+        server.Replies.OnResponse(BackendCode.ErrorResponse);
+        _serverSwitchCount++;
+        return RetryOnAnotherServer(reason);
+    }
+
+    /// <summary>Ends the lease. The request then waits for another server, as if it had just arrived.</summary>
+    private RelayResult RetryOnAnotherServer(string reason)
+    {
+        Requeue();
+        session.Counters.RequestRetries++;
+        ClientLoop.DiscardServer(session, reason);
+        return RelayResult.NeedServer;
+    }
+
+    /// <summary>Sends the request to the primary, because the standby has not answered it.</summary>
+    internal RelayResult RetryOnPrimary(ServerConnection server)
+    {
+        var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
+        PrimaryFallback.RouteToPrimary(session, server, _requests.Current, _error);
+        TransactionReplay.ForgetPrepared(session, null, _requests.Current);
+        Requeue();
+        if (isReusable)
+            ClientLoop.RollBackAndRelease(session);
+        else
+            ClientLoop.DiscardServer(session, "standby did not complete a read");
+        return RelayResult.NeedServer;
+    }
+
+    /// <summary>Makes the server prepare the statement again that the request begins with.</summary>
+    private void Reprepare(ServerConnection server)
+    {
+        _isReprepared = true;
+        RetryEligibility.TryReadMessage(_requests.Current, out var type, out var body, out _);
+        StatementHeader.TryRead(type, body, out var head);
+        if (
+            session.TrackedStatements is not { } statements
+            || statements.ClientStatements.Find(head.Name) is not { } clientStatement
+        )
+            return;
+        if (_reason == RetryReasons.StatementEvicted)
+        {
+            server.Statements.Invalidate(clientStatement.Statement);
+            return;
+        }
+
+        clientStatement.Statement.IsRetired = true;
+        clientStatement.Statement = statements.Scope.Intern(clientStatement.Statement.Body);
+        TransactionReplay.ForgetPrepared(session, server, _requests.Current);
+    }
+
+    /// <summary>
+    /// Runs the transaction again up to the failed request, which is then back in the input. Null if that is not
+    /// possible.
+    /// </summary>
+    private async Task<RelayResult?> RetryConflictAsync(ServerConnection server)
+    {
+        var isStatement = _reason == RetryReasons.StatementConflict;
+        while (_retryCount < GetMaxRetries(_reason))
+        {
+            _retryCount++;
+            if (isStatement)
+                session.Counters.Retries++;
+            else
+                session.Counters.TransactionRetries++;
+            // Nothing of a single statement is left on the server, so any other will do.
+            var canSwitchServer = isStatement && !session.RetainsServer;
+            await BackOffAsync(server, canSwitchServer);
+            if (session.TryFinish())
+                return RelayResult.SessionEnded;
+            if (session.Waiter.IsCancelRequested)
+                return null;
+            if (canSwitchServer && ShouldSwitchServer(server))
+            {
+                TransactionReplay.ForgetPrepared(session, null, _requests.Current);
+                return RetryOnAnotherServer(server.CloseReason ?? "server closed the connection");
+            }
+
+            switch (await TransactionReplay.RunAsync(session, server, _requests, _hash))
+            {
+                case TransactionReplay.Outcome.Same:
+                    TransactionReplay.ForgetPrepared(session, server, _requests.Current);
+                    Requeue();
+                    return RelayResult.NeedInput;
+                case TransactionReplay.Outcome.Different:
+                    return null;
+                case TransactionReplay.Outcome.SessionEnded:
+                    return RelayResult.SessionEnded;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task BackOffAsync(ServerConnection server, bool canSwitchServer)
+    {
+        using Deadline delay = new(session.Signal, RetryBackoff.GetDelay(session.Id, _retryCount));
+        IsBackingOff = true;
+        while (
+            !delay.IsExpired
+            && !session.Waiter.IsCancelRequested
+            && !session.TryFinish()
+            && !(canSwitchServer && ShouldSwitchServer(server))
+        )
+            await session.Signal.WaitAsync();
+        IsBackingOff = false;
+    }
+
+    private static bool ShouldSwitchServer(ServerConnection server) =>
+        server.CloseReason is not null || !server.IsUsable;
+
+    /// <summary>
+    /// Gives the client the original error, or that of its cancel request, and puts the server in the state that the
+    /// client expects.
+    /// </summary>
+    private async Task<RelayResult> GiveUpAsync(ServerConnection server)
+    {
+        CountFailure(_reason);
+        if (!await TransactionReplay.TrySetStatusAsync(server, _status))
+        {
+            session.Lease.Fail("lost during a transaction retry", null);
+            return RelayResult.SessionEnded;
+        }
+
+        if (_requests.Current[0] == (byte)FrontendCode.Parse)
+            BackendMessages.WriteParseComplete(session.Connection);
+        BackendMessages.WriteErrorResponse(
+            session.Connection,
+            session.Waiter.IsCancelRequested ? ClientLoop.CanceledError : _error!
+        );
+        session.Waiter.IsCancelRequested = false;
+        StopRecording();
+        return RelayResult.ResponseComplete;
+    }
+
+    /// <summary>Puts the sent part of the request back into the input.</summary>
+    private void Requeue()
+    {
+        session.Connection.PrependInput(_requests.Current[..Math.Min(_sentBytes, _requests.Current.Length)]);
+        session.Planner.ClearAnalysis();
+        (_isRequeued, IsBuffering) = (true, false);
+    }
+}

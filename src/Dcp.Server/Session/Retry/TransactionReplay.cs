@@ -1,0 +1,133 @@
+using System.Security.Cryptography;
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Runs the earlier requests of a transaction again. That counts only if every response is the same as before, because
+/// the client may have used them. On the client's reactor.
+/// </summary>
+internal static class TransactionReplay
+{
+    internal enum Outcome : byte
+    {
+        Same,
+
+        /// <summary>The transaction has failed with 40001 again.</summary>
+        Conflict,
+        Different,
+
+        /// <summary>The session has ended.</summary>
+        SessionEnded,
+    }
+
+    /// <summary>Ends the failed transaction, and runs all its requests again except the present one.</summary>
+    internal static async Task<Outcome> RunAsync(
+        ClientSession session,
+        ServerConnection server,
+        RecordedRequests recorded,
+        IncrementalHash? hash
+    )
+    {
+        if (!await TrySetStatusAsync(server, TransactionStatus.Idle))
+            return Outcome.Different;
+        for (var i = 0; i < recorded.CompletedCount; i++)
+        {
+            var request = recorded.Get(i, out var expectedHash);
+            var isQuery = request[0] == (byte)FrontendCode.Query;
+            ForgetPrepared(session, server, request);
+            session.Connection.PrependInput(request);
+            session.Planner.ClearAnalysis();
+            session.ToServer.BeginIntercepted(QueryRewriter.TrySend(session, server));
+            if (await SendAndReadAsync(session, server, isQuery, hash) is not { } response)
+                return Outcome.SessionEnded;
+            if (response.Error?.SqlState == SqlState.SerializationFailure)
+                return Outcome.Conflict;
+            session.Waiter.IsCancelRequested |= response.Error?.SqlState == SqlState.QueryCanceled;
+            if (!expectedHash.AsSpan().SequenceEqual(response.Hash))
+                return Outcome.Different;
+        }
+
+        return Outcome.Same;
+    }
+
+    /// <summary>
+    /// Ends the server's transaction, or puts the server in a failed one, where it accepts only the end of the block.
+    /// False if the server is lost or does not comply.
+    /// </summary>
+    internal static async Task<bool> TrySetStatusAsync(ServerConnection server, TransactionStatus status)
+    {
+        if (server.CanRunQuery && server.Replies.Status != status)
+        {
+            if (status == TransactionStatus.Idle)
+                await ServerQuery.RunAsync(server, "ROLLBACK");
+            else if (
+                server.Replies.Status == TransactionStatus.InTransaction
+                || await ServerQuery.RunAsync(server, "BEGIN") is null
+            )
+                await ServerQuery.RunAsync(server, "ROLLBACK TO SAVEPOINT dcp_none");
+        }
+
+        return server.CanRunQuery && server.Replies.Status == status;
+    }
+
+    /// <summary>
+    /// Forgets the statements that a request prepares by name, before it runs again. They have survived its failure,
+    /// and preparing them again would fail.
+    /// </summary>
+    /// <param name="server">The server that runs it again; null if that is another one.</param>
+    internal static void ForgetPrepared(ClientSession session, ServerConnection? server, ReadOnlySpan<byte> request)
+    {
+        for (var rest = request; RetryEligibility.TryReadMessage(rest, out var type, out var body, out rest); )
+        {
+            if (type != FrontendCode.Parse || !StatementHeader.TryRead(type, body, out var head) || head.Name.IsEmpty)
+                continue;
+            if (session.TrackedStatements is not { } statements)
+            {
+                if (server is not null)
+                    StatementAliases.SendClose(server, head.Name);
+            }
+            else if (statements.ClientStatements.Find(head.Name) is { IsDuplicated: false } clientStatement)
+            {
+                statements.ClientStatements.Remove(clientStatement);
+            }
+        }
+    }
+
+    /// <summary>Sends the next request, and consumes its response. Null if the session has ended.</summary>
+    private static async Task<BufferedResponse?> SendAndReadAsync(
+        ClientSession session,
+        ServerConnection server,
+        bool isQuery,
+        IncrementalHash? hash
+    )
+    {
+        while (true)
+        {
+            if (Relay.ToServer(session, isIntercepted: true) == RelayResult.SessionEnded)
+                return null;
+            if (server.Replies.IsBatchOpen)
+            {
+                // dcp's own queries to the server have to be answered before the rest is sent.
+                var pendingCount = server.Replies.Count;
+                if (Relay.ToClient(session, isIntercepted: true) == RelayResult.SessionEnded)
+                    return null;
+                if (server.Replies.Count != pendingCount)
+                    continue;
+            }
+            else if (BufferedResponse.Peek(server, isQuery, hash) is { IsPartial: false } response)
+            {
+                if (response.IsComplete)
+                    return BufferedResponse.TryDiscard(server) ? response : default;
+                // This response differs from the first one, whatever else arrives.
+                await ServerQuery.DiscardResponseAsync(server, session.Settings!.QueryTimeout);
+                return default(BufferedResponse);
+            }
+
+            if (session.TryFinish())
+                return null;
+            await session.Signal.WaitAsync();
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using Dcp.Server.Config;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The heartbeat's work for one session: everything that depends on time. On the session's reactor.</summary>
+internal static class SessionHeartbeat
+{
+    private const string QueueNotice = "No server connection available in postgres backend, client being queued";
+
+    internal static void Run(ClientSession session)
+    {
+        if (session.Host.IsSuspended)
+            return;
+        var now = session.Reactor.Now;
+        if (!session.IsStopped && ClientTimeouts.FindExpired(session, now) is { } stop)
+            session.OnTimeout(stop);
+        else if (session.State == ClientState.Waiting)
+            CheckWaiting(session, now);
+        else if (session.State == ClientState.Active)
+            CheckActive(session, now);
+        ClientLifetimeLimit.OnHeartbeat(session, now);
+    }
+
+    private static void CheckWaiting(ClientSession session, long now)
+    {
+        QueueTimeouts.Check(session);
+        NotifyQueued(session, now);
+        // The database may have responded to another client meanwhile.
+        if (DriverPing.IsPending(session))
+            session.Signal.Set();
+    }
+
+    /// <summary>Sends the notice of query_wait_notify, once for each wait, and not during the login.</summary>
+    private static void NotifyQueued(ClientSession session, long now)
+    {
+        var limit = session.Host.Settings.QueryWaitNotify;
+        var since = session.Waiter.WaitingSince;
+        if (limit == TimeSpan.Zero || session.Waiter.IsInLogin || session.Waiter.NotifiedWaitSince == since)
+            return;
+        if (session.Reactor.Elapsed(since, now) < limit || !session.ToClient.CanInsertMessage)
+            return;
+        session.Waiter.NotifiedWaitSince = since;
+        BackendMessages.WriteNoticeResponse(
+            session.Connection,
+            ErrorFields.Create("NOTICE", SqlState.SuccessfulCompletion, QueueNotice)
+        );
+        session.Connection.Flush();
+    }
+
+    private static void CheckActive(ClientSession session, long now)
+    {
+        if (session.Lease.Server is not { } server || session.Settings is not { } settings)
+            return;
+        // A replication stream never ends by itself. dcp waits for other clients that keep their server, as PgBouncer
+        // does.
+        if (session.Host.ShutdownRequest is { } shutdown && session.Identity.Replication.IsEnabled)
+        {
+            session.Stop(shutdown);
+            return;
+        }
+
+        if (session.ReadRouter is { IsOnStandby: true } router)
+            PrimaryFallback.OnHeartbeat(session, router, server);
+
+        if (SessionMigration.IsDue(session, server))
+        {
+            session.Signal.Set();
+            return;
+        }
+
+        var inTransaction = session.Lease.IsInTransaction;
+        if (
+            inTransaction
+            && settings.TransactionTimeout > TimeSpan.Zero
+            && session.Reactor.Elapsed(session.Lease.StartedAt, now) >= settings.TransactionTimeout
+        )
+        {
+            session.Stop(StopRequest.TransactionTimeout);
+        }
+        else if (
+            server.CloseReason is { } reason
+            && session.Mode == PoolMode.Session
+            && session.Host.Settings.ServerFastClose
+            && !inTransaction
+            && server.IsUsable
+            && !session.ToServer.IsMidMessage
+        )
+        {
+            session.Stop(StopRequest.ServerClosing(reason));
+        }
+    }
+}

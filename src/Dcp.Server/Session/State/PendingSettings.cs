@@ -1,0 +1,225 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The changes of settings since the session's state was last captured. A change counts only if the database has run it
+/// without an error and committed it. The server is asked for every other value, and if even the names are in doubt,
+/// it lists all its settings.
+/// </summary>
+internal sealed class PendingSettings
+{
+    /// <summary>Limit of entries, and of the settings among them that are asked for by name.</summary>
+    private const int MaxEntries = 1000,
+        MaxQueriedNames = 16;
+
+    private readonly List<Entry> _entries = [];
+    private RelayEvents _events;
+    private bool _isIncomplete;
+
+    /// <summary>An entry was made outside of the transaction block that ends last.</summary>
+    private bool _isOutsideBlock;
+
+    /// <summary>The last entries are those of a portal that is bound, and not executed yet.</summary>
+    private bool _awaitsExecute;
+
+    /// <summary>An entry may have been skipped after an error, or rolled back by a procedure.</summary>
+    private bool _isUnconfirmed;
+
+    /// <summary>The last entry is a DISCARD ALL that has succeeded, so the session has no state at all.</summary>
+    internal bool IsDiscarded => !_isIncomplete && HasSucceeded && _entries is [.., { Kind: StepKind.DiscardAll }];
+
+    /// <summary>All settings were reset, and none with an unknown name was set since.</summary>
+    internal bool IsReset =>
+        !_isIncomplete && HasSucceeded && _entries.Exists(entry => entry.Kind == StepKind.ResetAll);
+
+    /// <summary>The outcome of the transaction may tell a value, and so spare a probe.</summary>
+    internal bool HasDirectChanges => _entries.Exists(entry => entry.IsDirect);
+
+    internal bool ChangesRole => _entries.Exists(entry => entry.IsRoleChange);
+
+    /// <summary>The database has checked the role that the entries end with.</summary>
+    internal bool HasSetRole =>
+        !_isIncomplete && HasSucceeded && _entries.FindLast(entry => entry.IsRoleChange) is { Value: not null };
+
+    private bool HasSucceeded =>
+        (_events & (RelayEvents.Failed | RelayEvents.RolledBack)) == 0
+        && (_isOutsideBlock || (_events & RelayEvents.Committed) != 0 || _entries.Count == 0)
+        && !_awaitsExecute
+        && !_isUnconfirmed;
+
+    /// <summary>After a RESET: it may be the last change of this setting. True if no entry shows the RESET.</summary>
+    /// <param name="inCode">A function may have reset it, and its entry does not tell a SET from a RESET.</param>
+    internal bool MayHaveReset(string name, bool inCode) =>
+        _entries.FindLastIndex(entry => entry.Name is null || SettingNames.AreEqual(entry.Name, name))
+            is >= 0
+                and var last
+            ? _entries[last].Kind != StepKind.Set || (inCode && !_entries[last].IsDirect)
+            : _entries.TrueForAll(entry => entry.Kind == StepKind.Set);
+
+    /// <summary>A statement or its code may have set this setting.</summary>
+    internal bool MayHaveSet(string name) => _entries.Exists(entry => entry.Sets(name));
+
+    /// <summary>
+    /// A statement of the client itself sets this setting, with the privileges that the session had before.
+    /// </summary>
+    internal bool SetsDirectly(string name) =>
+        !ChangesRole && _entries.FindLast(entry => entry.Sets(name)) is { IsDirect: true };
+
+    /// <summary>Records a change.</summary>
+    /// <param name="isInBlock">The statement certainly runs in the transaction block that ends last.</param>
+    internal void Add(in Entry entry, bool isInBlock)
+    {
+        _isOutsideBlock |= !isInBlock;
+        if (_entries.Count == MaxEntries)
+            _isIncomplete = true;
+        else if (_entries.Count == 0 || _entries[^1] != entry)
+            _entries.Add(entry);
+    }
+
+    /// <summary>Records a change that the entries do not show.</summary>
+    internal void MarkIncomplete() => _isIncomplete = true;
+
+    /// <summary>Records that the entries so far may have no effect, even if no error follows.</summary>
+    internal void MarkUnconfirmed() => _isUnconfirmed |= _entries.Count > 0;
+
+    /// <summary>Records a statement that is sent. The one before it has run, or never will.</summary>
+    internal void OnStatement() => _isIncomplete |= _awaitsExecute;
+
+    /// <summary>Records that the last entries only count if their portal is executed next.</summary>
+    internal void OnBind(bool isUnnamed) => (_awaitsExecute, _isIncomplete) = (true, _isIncomplete || !isUnnamed);
+
+    internal void OnExecute(bool isUnnamed)
+    {
+        _isIncomplete |= _awaitsExecute && !isUnnamed;
+        _awaitsExecute = false;
+    }
+
+    internal void OnEvents(RelayEvents events) => _events |= _entries.Count > 0 ? events : RelayEvents.None;
+
+    internal void Clear()
+    {
+        _entries.Clear();
+        _events = RelayEvents.None;
+        _isIncomplete = _isOutsideBlock = _awaitsExecute = _isUnconfirmed = false;
+    }
+
+    /// <summary>The settings that the server has to be asked for by name; null if it has to list all.</summary>
+    internal string[]? GetNamesToQuery(ServerConnection server, SchemaEffects schema)
+    {
+        if (_isIncomplete)
+            return null;
+
+        if (IsRolledBack(server))
+            return [];
+
+        List<string>? names = null;
+        var hasReset = false;
+        foreach (var entry in _entries)
+        {
+            var (kind, name, _, _) = entry;
+            hasReset |= kind != StepKind.Set;
+
+            if (name is null && server.Dialect.ResetAllMayResetRole && server.Overrides.HasRole)
+                return null;
+
+            if (!HasSucceeded && (kind != StepKind.Set || !SettingNames.IsCustom(name!)))
+                return null;
+
+            if (kind != StepKind.Set || IsConfirmed(entry, server) || server.IsReported(name!))
+                continue;
+
+            if (SettingNames.AreEqual(name!, SettingNames.SessionUser) || schema.NeedsPrivilege(name!))
+                return null;
+
+            if (!(names ??= []).Contains(name!))
+                names.Add(name!);
+        }
+
+        return names is null ? []
+            : hasReset || names.Count > MaxQueriedNames ? null
+            : [.. names];
+    }
+
+    /// <summary>Applies the entries to the session's earlier overrides.</summary>
+    /// <param name="observed">Receives the reported settings that an entry may or may not have set.</param>
+    internal ParameterValues Apply(ParameterValues values, ServerConnection server, Dictionary<string, string> observed)
+    {
+        if (IsRolledBack(server))
+            return values;
+
+        var hadRole = values.HasRole;
+        foreach (var entry in _entries)
+        {
+            var (kind, name, value, _) = entry;
+
+            // Another session user has no role.
+            if (name is not null && SettingNames.AreEqual(name, SettingNames.SessionUser))
+                values =
+                    kind == StepKind.Set
+                        ? values.With(SettingNames.Role, SettingNames.NoRole)
+                        : values.Without(SettingNames.Role);
+
+            var reported = name is null || !server.IsReported(name) ? null : server.Reported[name];
+            if (kind == StepKind.Set && reported is not null && !entry.IsDirect)
+                observed[name!] = reported;
+            else if (kind == StepKind.Set && (reported is not null || IsConfirmed(entry, server)))
+                values = values.With(name!, reported ?? value!);
+            else if (kind == StepKind.Reset)
+                values = values.Without(name!);
+            else if (kind != StepKind.Set)
+                values = kind == StepKind.DiscardAll ? ParameterValues.Empty : values.Where(ParameterValues.IsRole);
+        }
+
+        if (HasSucceeded && !hadRole && !ChangesRole && server.Dialect.HasTransactionalSet)
+            CacheAccepted(server, values);
+
+        return values;
+    }
+
+    /// <summary>The entries' block was rolled back, on a database that undoes settings then.</summary>
+    private bool IsRolledBack(ServerConnection server) =>
+        !_isOutsideBlock
+        && (_events & (RelayEvents.Committed | RelayEvents.RolledBack)) == RelayEvents.RolledBack
+        && server.Dialect.HasTransactionalSet;
+
+    private bool IsConfirmed(in Entry entry, ServerConnection server) =>
+        entry.Value is not null && HasSucceeded && server.Dialect.HasTransactionalSet;
+
+    /// <summary>
+    /// Records the statements that the server has accepted, so that they need no server the next time.
+    /// </summary>
+    private void CacheAccepted(ServerConnection server, ParameterValues values)
+    {
+        var (database, user) = (server.Pool.Database, server.Pool.User.Name);
+        for (var i = Math.Max(0, _entries.Count - MaxQueriedNames); i < _entries.Count; i++)
+        {
+            var (kind, name, value, _) = _entries[i];
+            if (name is null || (kind == StepKind.Set && value is null))
+                continue;
+
+            // The result is that of the last change.
+            var isLast =
+                i == _entries.Count - 1
+                || !_entries[(i + 1)..].Exists(other => other.Name is null || SettingNames.AreEqual(other.Name, name));
+            if (kind == StepKind.Reset || isLast)
+                database.AcceptedSettings.Add(user, name, value, kind == StepKind.Set ? values[name] : null);
+        }
+    }
+
+    /// <param name="Value">Null if only the server knows it.</param>
+    /// <param name="IsDirect">The client's own statement makes the change exactly once if it succeeds.</param>
+    internal readonly record struct Entry(
+        StepKind Kind,
+        string? Name = null,
+        string? Value = null,
+        bool IsDirect = false
+    )
+    {
+        internal bool IsRoleChange => Name is not null && ParameterValues.IsRole(Name);
+
+        internal bool Sets(string name) =>
+            Kind == StepKind.Set && Name is not null && SettingNames.AreEqual(Name, name);
+    }
+}

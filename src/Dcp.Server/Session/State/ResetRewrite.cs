@@ -1,0 +1,151 @@
+using System.Buffers;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A query with statements after a RESET. They must see the client's startup parameters, so dcp inserts a statement
+/// that sets these again. The client receives nothing of its response.
+/// </summary>
+internal sealed class ResetRewrite : ResponseRewriter
+{
+    /// <summary>The name of the only column of an inserted statement, used for nothing else.</summary>
+    private static readonly string s_markerColumn =
+        $"dcp_restores_{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+
+    private readonly ArrayBufferWriter<byte> _sql = new();
+
+    /// <summary>Positions and lengths of the inserted statements, in characters of the sent text.</summary>
+    private readonly List<(int At, int Length)> _insertions = [];
+
+    private bool _isHiding;
+
+    private ResetRewrite() { }
+
+    /// <summary>The text that is sent.</summary>
+    internal ReadOnlySpan<byte> Sql => _sql.WrittenSpan;
+
+    /// <summary>Inserts the statements. Null if none is needed.</summary>
+    /// <param name="sql">The client's text.</param>
+    /// <param name="values">The client's startup parameters.</param>
+    internal static ResetRewrite? Create(ReadOnlySpan<byte> sql, ParameterValues values)
+    {
+        // With backslashes, the end of a string may depend on standard_conforming_strings.
+        if (sql.Contains((byte)'\\'))
+            return null;
+        ResetRewrite? text = null;
+        var from = 0;
+        var restoreSql = "";
+        SqlLexer reader = new(sql);
+        while (reader.Read())
+        {
+            if (reader.Kind == SqlTokenKind.Semicolon)
+                continue;
+            if (restoreSql.Length > 0)
+            {
+                (text ??= new ResetRewrite()).Insert(sql[from..reader.TokenStart], restoreSql);
+                from = reader.TokenStart;
+            }
+
+            restoreSql = BuildRestoreSql(ref reader, values);
+            reader.SkipStatement();
+        }
+
+        text?._sql.Write(sql[from..].TrimEnd((byte)0));
+        return text;
+    }
+
+    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
+    {
+        if (
+            !ErrorFields.TryParse(body, out var error)
+            || !int.TryParse(error![ErrorFieldCode.Position], CultureInfo.InvariantCulture, out var position)
+        )
+            return ForwardError(client, body);
+        var insertedLength = 0;
+        foreach (var (at, length) in _insertions)
+        {
+            if (at < position)
+                insertedLength += length;
+        }
+
+        List<ErrorField> fields = [];
+        foreach (var field in error.Fields)
+            fields.Add(
+                field.Code == ErrorFieldCode.Position
+                    ? new ErrorField(field.Code, (position - insertedLength).ToString(CultureInfo.InvariantCulture))
+                    : field
+            );
+        BackendMessages.WriteErrorResponse(client, new ErrorFields([.. fields]));
+        return true;
+    }
+
+    internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body)
+    {
+        if (code == BackendCode.RowDescription)
+            _isHiding = body.IndexOf(Encoding.ASCII.GetBytes(s_markerColumn)) == sizeof(short);
+        var isHidden =
+            _isHiding && code is BackendCode.RowDescription or BackendCode.DataRow or BackendCode.CommandComplete;
+        if (code == BackendCode.CommandComplete)
+            _isHiding = false;
+        return isHidden;
+    }
+
+    private void Insert(ReadOnlySpan<byte> before, string restoreSql)
+    {
+        _sql.Write(before);
+        _insertions.Add((CountCharacters(_sql.WrittenSpan), restoreSql.Length));
+        _sql.Write(Encoding.ASCII.GetBytes(restoreSql));
+    }
+
+    /// <summary>
+    /// Counts characters as in UTF-8. Positions in errors are counted this way for clients with that encoding.
+    /// </summary>
+    private static int CountCharacters(ReadOnlySpan<byte> text)
+    {
+        var count = 0;
+        foreach (var part in text)
+        {
+            if ((part & 0xC0) != 0x80)
+                count++;
+        }
+
+        return count;
+    }
+
+    /// <summary>
+    /// The statement that sets the startup parameters again after a RESET; empty if it resets none of them.
+    /// </summary>
+    private static string BuildRestoreSql(ref SqlLexer reader, ParameterValues values)
+    {
+        if (SetStatement.Read(ref reader) is not { IsDefault: true } reset)
+            return "";
+        StringBuilder sql = new();
+        // The session's user is no startup parameter, but resetting it also resets the role.
+        var name = reset.Name == "session_authorization" ? "role" : reset.Name;
+        foreach (var (startupName, value) in values.Items)
+        {
+            // RESET ALL does not change a role.
+            if (name?.Equals(startupName, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRole(startupName))
+                Append(sql, startupName, value, reset.IsLocal);
+        }
+
+        return sql.ToString();
+    }
+
+    private static void Append(StringBuilder sql, string name, string value, bool isLocal)
+    {
+        if (!Ascii.IsValid(name) || !Ascii.IsValid(value))
+            return;
+        var local = isLocal ? "true" : "false";
+        sql.Append(
+            $"SELECT pg_catalog.set_config({Quote.Literal(name)},{Quote.Literal(value)},{local}) AS {s_markerColumn};"
+        );
+    }
+}

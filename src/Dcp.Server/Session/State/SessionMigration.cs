@@ -1,0 +1,108 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The whole session of a client that keeps its server, in CockroachDB's own format: all settings, including hidden and
+/// custom ones, and all prepared statements. dcp reads it when the server is to be closed because its node drains or
+/// has too many connections, and gives it to the next server when the client sends a request. Meanwhile the client has
+/// no server.
+/// </summary>
+/// <param name="State">The session, in hexadecimal.</param>
+/// <param name="IsRestricted">The server only returned it after allow_unsafe_internals was set.</param>
+internal sealed record SessionMigration(string State, bool IsRestricted)
+{
+    /// <summary>
+    /// Returns the session, or NULL if it is too long to be kept: half a megabyte, with its prepared statements.
+    /// </summary>
+    private const string SerializeSql =
+        "SELECT CASE WHEN length(s)<500000 THEN encode(s,'hex') END FROM (SELECT crdb_internal.serialize_session() AS s) AS t";
+
+    private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
+    private const string ResetInternalsSql = "RESET allow_unsafe_internals";
+
+    /// <summary>The client can now leave its server, which is to be closed.</summary>
+    internal static bool IsDue(ClientSession session, ServerConnection server) =>
+        server.CloseReason is not null
+        && session.Pool!.Settings.MigratesSessions
+        && session.RetainsServer
+        && server is { Dialect.CanMigrateSessions: true, IsUsable: true, DedicatedStartup: null }
+        && !ReferenceEquals(session.UnmigratableServer, server);
+
+    /// <summary>
+    /// Reads the session and leaves the server. If the session cannot be read (a temporary table, an open cursor), the
+    /// client keeps its server. False if the server was lost and the session has ended.
+    /// </summary>
+    internal static async Task<bool> ExportAsync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        var reason = server.CloseReason!;
+        // dcp's own prepared statements are not part of the session, and may already exist on the next server.
+        server.CloseOldestStatements(limit: 0);
+        var result = await ServerQuery.SyncAsync(server) is { } syncError
+            ? new ServerQueryResult { Error = syncError }
+            : await ServerQuery.QueryAsync(server, SerializeSql);
+        var isRestricted = result.Error?.SqlState == SqlState.InsufficientPrivilege && server.IsUsable;
+        if (isRestricted && await ServerQuery.RunAsync(server, AllowInternalsSql) is null)
+        {
+            result = await ServerQuery.QueryAsync(server, SerializeSql);
+            if (result.FirstValue is null && server.IsUsable)
+                await ServerQuery.RunAsync(server, ResetInternalsSql);
+        }
+
+        if (!server.IsUsable)
+            return session.Lease.Fail("lost during session migration", result.Error);
+        if (result.FirstValue is { Length: > 0 } state)
+        {
+            session.Migration = new SessionMigration(state, isRestricted);
+            session.Counters.SessionsMigrated++;
+            ClientLoop.DiscardServer(session, $"{reason}: migrating the client's session");
+            return true;
+        }
+
+        // A late cancel request says nothing about the session.
+        if (result.Error?.SqlState != SqlState.QueryCanceled)
+        {
+            session.UnmigratableServer = server;
+            session.Counters.MigrationsFailed++;
+            session.Host.Log.SessionMigrationFailed(session.LogName, result.Error?.Message ?? "session is too large");
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// Gives the session to the client's new server. True also if that server was lost first: another one will get it.
+    /// False if the session has ended.
+    /// </summary>
+    internal async Task<bool> ImportAsync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        // Statements that other clients prepared there by SQL would be in the way.
+        var error = await SessionSync.CloseSqlPreparedAsync(server, SqlPreparedStatements.Empty);
+        if (IsRestricted)
+            error ??= await ServerQuery.RunAsync(server, AllowInternalsSql);
+        error ??= await ServerQuery.RunAsync(
+            server,
+            $"SELECT crdb_internal.deserialize_session(decode('{State}','hex'))"
+        );
+        if (IsRestricted)
+            error ??= await ServerQuery.RunAsync(server, ResetInternalsSql);
+        if (error is null && server.IsUsable)
+        {
+            session.Migration = null;
+            session.Lease.MarkUsed();
+            (server.Overrides, server.SqlPrepared) = (session.Overrides, session.SqlPrepared);
+            (server.Reported, server.RoleSetAt) = (session.Reported, LogicalClock.Next());
+            return true;
+        }
+
+        var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
+        if (!isLost || ++session.Lease.LostServerCount >= Lease.MaxLostServers)
+            return session.Lease.Fail("could not restore a migrated session", error);
+        ClientLoop.DiscardServer(session, error?.Message ?? ServerConnection.CrashedMessage);
+        return true;
+    }
+}

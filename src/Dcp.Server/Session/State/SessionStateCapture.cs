@@ -1,0 +1,486 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Captures the state of a session at the end of a transaction, if its statements may have changed it. Most changes are
+/// known (<see cref="PendingSettings"/>). The server is asked for the rest, and its response is then the state of both
+/// client and server. The client already has its own response; only its next request waits.
+/// </summary>
+internal static class SessionStateCapture
+{
+    private const StateEffects PinningEffects =
+        StateEffects.TempObjects | StateEffects.AdvisoryLocks | StateEffects.HeldCursors;
+
+    /// <summary>The effects that certainly are changes of settings.</summary>
+    private const StateEffects SettingEffects =
+        StateEffects.Settings
+        | StateEffects.Resets
+        | StateEffects.Discards
+        | StateEffects.UnknownSettingName
+        | StateEffects.AnySetting;
+
+    /// <summary>The effects that a DISCARD ALL by itself is noted with.</summary>
+    private const StateEffects DiscardEffects = StateEffects.Discards | StateEffects.Resets | StateEffects.ChangesScope;
+
+    /// <summary>
+    /// Sends the probe behind a request that is about to be flushed, which saves its round trip. The request has to
+    /// end outside of a transaction block.
+    /// </summary>
+    internal static void SendProbeAfterRequest(ClientSession session, ServerConnection server)
+    {
+        // Aliases are removed before the probe.
+        if (session.ActiveStatements?.Aliases is { HasAny: true })
+            return;
+
+        var plan = CreatePlan(session, server);
+        if (plan is { Probe: { } probe, IsProbePrepared: true } && server.Statements.TryTouch(probe.Statement))
+        {
+            ServerQuery.WriteExecution(server, probe.Statement);
+            session.Lease.PipelinedProbe = probe;
+        }
+    }
+
+    /// <summary>
+    /// Sends the probe before the Sync of a request, which saves the database a transaction and a packet. That is
+    /// only for values that the commit cannot change: no code sets one locally, and none writes and so fires a trigger.
+    /// </summary>
+    internal static void SendProbeBeforeSync(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
+    {
+        const SqlTraits mayChangeAtCommit = SqlTraits.CodeWrites | SqlTraits.CodeSetsLocally;
+        if (
+            (analysis.Traits & (SqlTraits.Query | mayChangeAtCommit)) != SqlTraits.Query
+            || (analysis.IndirectEffects & ~StateEffects.ChangesScope) != StateEffects.Settings
+            || analysis.Effects != StateEffects.None
+            || !analysis.Steps.IsEmpty
+            || server.Replies.Status != TransactionStatus.Idle
+            || CreatePlan(session, server) is not { NamesToQuery: not null, Probe: { } probe, IsProbePrepared: true }
+            || !server.Statements.TryTouch(probe.Statement)
+        )
+            return;
+
+        FrontendMessages.WriteBind(server.Connection!, ""u8, probe.Statement.ServerName, [0, 0, 0, 0, 0, 0]);
+        FrontendMessages.WriteExecute(server.Connection!, ""u8);
+        server.Replies.OnSent(new PendingRequest { Request = Request.Bind, IsInternal = true });
+        server.Replies.OnSent(new PendingRequest { Request = Request.Execute, IsInternal = true });
+        session.Lease.InlineProbe = probe;
+    }
+
+    /// <summary>Captures the state. False if the session has ended; the server is then closed.</summary>
+    internal static async ValueTask<bool> RunAsync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        var tracker = session.StateTracker!;
+        var (plan, result, error) = await GetProbeResultAsync(session, server);
+        var categories = plan.Categories;
+        if (
+            error is null
+            && result.SettingsHash is { } hash
+            && server.Pool.SettingsProbeCache.IsUnchanged(tracker.Cause, hash, server.Overrides)
+        )
+            categories &= ~StateEffects.Settings;
+
+        var before = session.Overrides;
+        if (error is null && server.IsUsable && (categories & StateEffects.Settings) != 0)
+            error = await CaptureSettingsAsync(session, server, plan, result);
+
+        if (error is null && (categories & StateEffects.Prepares) != 0)
+            tracker.SqlPrepares.Apply(session, server, result, tracker.PendingEffects, before);
+
+        var isReset = plan.NamesToQuery is not null && tracker.PendingSettings is { IsReset: true };
+        var effects = tracker.TakePendingEffects();
+        var listenPins = StateEffects.None;
+        if (
+            error is null
+            && server.IsUsable
+            && tracker.Mode == SessionStateMode.Follow
+            && (categories & StateEffects.Listens) != 0
+        )
+            (listenPins, error) = await NotificationRelay.SyncChannelsAsync(
+                session,
+                server,
+                ChannelSet.From(result.Channels)
+            );
+        else
+            session.Subscription?.AbortHandover();
+
+        // Without a response, the state of the server is unknown, and the client's too.
+        if (error is not null || !server.Replies.IsInSync || !server.Connection!.IsAlive)
+            return HandleProbeFailure(session, server, error);
+
+        NotificationRelay.Attach(session, server);
+        session.StartupDefaults?.MarkRestored();
+        var unchangedPins =
+            tracker.Pins & ~categories & ~(isReset ? StateEffects.UnknownSettingName : StateEffects.None);
+        var foundPins =
+            result.FoundState | (effects & StateEffects.NotRestorable) | GetHiddenStatePins(session, effects, result);
+        tracker.SetPins(effects, unchangedPins | foundPins | GetPolicyPins(session, categories, result) | listenPins);
+        if (tracker is { IsPinned: true, Mode: SessionStateMode.Refuse })
+            return await DiscardStateAsync(session, server);
+
+        return !tracker.IsPinned || IsServerSynced(session, server) || await SessionSync.RunAsync(session);
+    }
+
+    /// <summary>Asks the server what is not known, unless it has answered that with the client's request.</summary>
+    private static async ValueTask<(ProbePlan, StateProbeResult, ErrorFields?)> GetProbeResultAsync(
+        ClientSession session,
+        ServerConnection server
+    )
+    {
+        var tracker = session.StateTracker!;
+        var plan = CreatePlan(session, server);
+
+        // Unknown code may have deallocated all statements. Only a probe that was prepared before would show that.
+        var oldestStatement =
+            (tracker.PendingEffects & StateEffects.Unknown) != 0
+            && plan is { IsProbePrepared: true, Probe: { } probe }
+            && !server.Statements.Has(probe.Statement)
+                ? server.Statements.Oldest
+                : null;
+
+        if (session.Lease.TakeInlineResult(plan.Probe) is { } inlineResult)
+        {
+            session.Counters.StateProbes++;
+            tracker.Cost?.RecordProbe();
+            return (plan, inlineResult, null);
+        }
+
+        if (plan.Probe is null && session.Lease.PipelinedProbe is null && session.Subscription is null)
+            return (plan, new StateProbeResult([]), null);
+
+        server.OnNotification = NotificationRelay.CreateReader(session, mayBeNewChannel: true);
+        var (result, error) = await RunProbeAsync(session, server, plan);
+        if (oldestStatement is not null && server.IsUsable)
+            await DeallocationProbe.RunAsync(server, oldestStatement);
+
+        return
+            error is null
+            && tracker.TakeUnknownCallFlag()
+            && server is { IsUsable: true, Dialect.HasNativeCatalog: true }
+            ? await ProbeNewSettingsAsync(session, server, plan, result)
+            : (plan, result, error);
+    }
+
+    /// <summary>Asks again if functions that dcp has not read name further custom settings.</summary>
+    private static async Task<(ProbePlan, StateProbeResult, ErrorFields?)> ProbeNewSettingsAsync(
+        ClientSession session,
+        ServerConnection server,
+        ProbePlan plan,
+        StateProbeResult result
+    )
+    {
+        await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server);
+        var newPlan = CreatePlan(session, server);
+        if (!server.IsUsable || ReferenceEquals(newPlan.Probe, plan.Probe))
+            return (plan, result, null);
+
+        var (second, error) = await RunProbeAsync(session, server, newPlan);
+        return (newPlan, second, error);
+    }
+
+    /// <summary>
+    /// Finds the server's overrides: from the pending settings, or from a list if that leaves a doubt.
+    /// </summary>
+    private static async ValueTask<ErrorFields?> CaptureSettingsAsync(
+        ClientSession session,
+        ServerConnection server,
+        ProbePlan plan,
+        StateProbeResult result
+    )
+    {
+        var overrides = plan.NamesToQuery is null
+            ? null
+            : await SessionOverrides.FromPendingAsync(session, server, result);
+        if (overrides is null || (server.HasNewReports && !server.MatchesReported(overrides)))
+        {
+            var (fullList, error) =
+                plan.NamesToQuery is null && result.SettingsHash is null
+                    ? (result, null)
+                    : await QuerySettingsAsync(session, server);
+            if (error is not null)
+                return error;
+
+            overrides = await SessionOverrides.FromFullListAsync(session, server, fullList);
+        }
+
+        // A client cannot keep what it has set there.
+        if (server.Pool.Database.Config.Identity.Setting is { } identitySetting)
+            overrides = overrides.Without(identitySetting);
+
+        server.Overrides = overrides;
+        if (server.HasNewReports)
+            server.UpdateDefaultsFromReports();
+
+        if (result.SettingsHash is { } hash)
+            server.Pool.SettingsProbeCache.AddHash(session.StateTracker!.Cause, hash, overrides);
+
+        session.StateTracker!.UnrestorableSettings = await SessionOverrides.FindUnrestorableAsync(session, server);
+        AdoptServerOverrides(session, server);
+        return null;
+    }
+
+    private static ProbePlan CreatePlan(ClientSession session, ServerConnection server)
+    {
+        var tracker = session.StateTracker!;
+        var effects = tracker.PendingEffects;
+        var categories = GetCategories(effects, tracker.Pins);
+        var isKnown =
+            (effects & (StateEffects.Unknown | StateEffects.AnySetting)) == 0
+            && tracker.Mode == SessionStateMode.Follow
+            && tracker.PendingSettings is not null;
+        var namesToQuery =
+            (categories & StateEffects.Settings) == 0 ? []
+            : isKnown ? tracker.PendingSettings!.GetNamesToQuery(server, server.Pool.Database.Schema.Effects)
+            : null;
+        var parts = namesToQuery is null ? categories : categories & ~StateEffects.Settings;
+        if (namesToQuery is [] && (effects & ~DiscardEffects) == 0 && tracker.PendingSettings is { IsDiscarded: true })
+            parts = StateEffects.None;
+
+        if (parts == StateEffects.None && namesToQuery is [])
+            return new ProbePlan(categories, namesToQuery, null, IsProbePrepared: false);
+
+        // A client that can prepare any statement could replace the probe, and hide what it leaves to another user.
+        var mayBeReplaced =
+            (effects & (StateEffects.Unknown | StateEffects.Prepares | StateEffects.Deallocates)) != 0
+            && (session.UserName != server.Pool.User.Name || server.Pool.Database.SignsIdentity);
+        var isPrepared =
+            !mayBeReplaced && !server.Dialect.EvictsStatements && session.Host.Settings.MaxPreparedStatements > 0;
+        var schema = server.Pool.Database.Schema;
+
+        // Code that dcp cannot read rarely changes a setting, and a hash shows that.
+        var isLikelyUnchanged =
+            namesToQuery is null
+            && isPrepared
+            && tracker.Mode == SessionStateMode.Follow
+            && (effects & SettingEffects) == 0;
+        var hashedSettings = isLikelyUnchanged ? schema.Effects.Settings : null;
+        parts &= hashedSettings is null ? parts : ~StateEffects.Settings;
+        var names = namesToQuery ?? UnlistedSettings.GetNames(session, server);
+        if (hashedSettings is not null)
+            names = [.. names.Union(server.Pool.SettingsProbeCache.ModuleSettings)];
+
+        return new ProbePlan(
+            categories,
+            namesToQuery,
+            session.Host.StateProbes.GetOrAdd(parts, names, server.Dialect, hashedSettings),
+            isPrepared
+        );
+    }
+
+    /// <summary>
+    /// Handles a probe without a response. If the database only refuses it, the client keeps its server, and nothing
+    /// has to be known. Otherwise the session ends, and the result is false.
+    /// </summary>
+    private static bool HandleProbeFailure(ClientSession session, ServerConnection server, ErrorFields? error)
+    {
+        if (error is null || error.IsFatal || !server.IsUsable || session.Subscription is not null)
+            return session.Lease.Fail("session state unknown", error);
+
+        if (!server.Pool.Database.RejectsStateProbes)
+            session.Host.Log.StateProbeFailed(server.LogName, error.Message);
+
+        server.Pool.Database.RejectsStateProbes = true;
+        session.StateTracker!.PinPermanently();
+        session.StartupDefaults?.MarkRestored();
+        NotificationRelay.Attach(session, server);
+        return true;
+    }
+
+    /// <summary>The parts of the probe that the statements make necessary.</summary>
+    private static StateEffects GetCategories(StateEffects effects, StateEffects pins)
+    {
+        var categories =
+            effects & (StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | PinningEffects);
+        if ((effects & (StateEffects.Resets | StateEffects.UnknownSettingName | StateEffects.AnySetting)) != 0)
+            categories |= StateEffects.Settings;
+        if ((effects & StateEffects.Deallocates) != 0)
+            categories |= StateEffects.Prepares;
+        if ((effects & StateEffects.Unlistens) != 0)
+            categories |= StateEffects.Listens;
+        if ((effects & (StateEffects.Unknown | StateEffects.Discards)) != 0)
+            categories |= StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | PinningEffects;
+        if ((effects & StateEffects.ReleasesState) != 0)
+            categories |= pins & PinningEffects;
+        return categories;
+    }
+
+    /// <summary>Asks the server for all settings that its session has set, also within a transaction block.</summary>
+    internal static Task<(StateProbeResult Result, ErrorFields? Error)> QuerySettingsAsync(
+        ClientSession session,
+        ServerConnection server
+    )
+    {
+        var probe = session.Host.StateProbes.GetOrAdd(
+            StateEffects.Settings,
+            UnlistedSettings.GetNames(session, server),
+            server.Dialect
+        );
+        return RunProbeAsync(
+            session,
+            server,
+            new ProbePlan(StateEffects.Settings, null, probe, IsProbePrepared: false)
+        );
+    }
+
+    private static async Task<(StateProbeResult Result, ErrorFields? Error)> RunProbeAsync(
+        ClientSession session,
+        ServerConnection server,
+        ProbePlan plan
+    )
+    {
+        // The request may have failed, which changes the probe.
+        var pipelined = session.Lease.PipelinedProbe;
+        session.Lease.PipelinedProbe = null;
+        var result = pipelined is null ? null : await ServerQuery.QueryAsync(server, pipelined.Statement, isSent: true);
+        if (plan.Probe is not { } probe || (result is not null && !server.CanRunQuery))
+            return (new StateProbeResult([]), server.CanRunQuery ? null : result?.Error);
+
+        session.Counters.StateProbes++;
+        session.StateTracker?.Cost?.RecordProbe();
+        if (!ReferenceEquals(pipelined, probe))
+            result = plan.IsProbePrepared ? await ServerQuery.QueryAsync(server, probe.Statement, isSent: false) : null;
+
+        // A function may have deallocated it, and then probably all others too.
+        if (result?.Error?.SqlState == SqlState.InvalidStatementName && server.CanRunQuery)
+        {
+            server.Statements.Invalidate();
+            result = null;
+        }
+
+        result ??= await ServerQuery.QueryAsync(server, probe.Sql);
+        if (result.Error is { IsFatal: false } && server.IsUsable)
+        {
+            // No hash then: it would have another statement_timeout in it, and a role may not be allowed to read all.
+            var listsAll = (plan.Categories & StateEffects.Settings) != 0 && plan.NamesToQuery is null;
+            var sql = listsAll
+                ? StateProbeSql.Build(plan.Categories, UnlistedSettings.GetNames(session, server), server.Dialect)
+                : probe.Sql;
+            result = await ServerQuery.QueryAsync(
+                server,
+                StateProbeSql.WrapWithoutTimeout(sql, listsAll, server.InRecovery == true)
+            );
+            if (server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
+                await ServerQuery.RunAsync(server, "ROLLBACK");
+        }
+
+        if (plan.NamesToQuery is null && result.Rows.Count > 1)
+            server.Pool.SettingsProbeCache.AddModuleSettings(
+                from row in result.Rows
+                where row is ["s" or "d", { } name, _] && SettingNames.IsCustom(name)
+                select row[1]!
+            );
+
+        return (new StateProbeResult(result.Rows), result.Error);
+    }
+
+    /// <summary>
+    /// Gives the client the overrides of its server. After a RESET the client's startup parameters hold again for the
+    /// client, but not for the server.
+    /// </summary>
+    private static void AdoptServerOverrides(ClientSession session, ServerConnection server)
+    {
+        var (tracker, overrides, reported, superuser) = (
+            session.StateTracker!,
+            server.Overrides,
+            server.Reported,
+            server.Superuser
+        );
+        foreach (var (name, value) in session.LoginValues.Overrides.Items)
+        {
+            if (overrides[name] is not null)
+                continue;
+
+            overrides = overrides.With(name, value);
+            reported = server.IsReported(name) ? reported.With(name, value) : reported;
+            superuser = ParameterValues.IsRole(name) ? session.LoginValues.Superuser : superuser;
+        }
+
+        var isNewRole = !overrides
+            .Where(ParameterValues.IsRole)
+            .Matches(session.Overrides.Where(ParameterValues.IsRole));
+        if (isNewRole || tracker.PendingSettings is { ChangesRole: true })
+            session.RoleChosenAt = overrides.HasRole ? LogicalClock.Next() : 0;
+
+        if (isNewRole || tracker.PendingSettings is { HasSetRole: true })
+            server.RoleSetAt = LogicalClock.Next();
+
+        session.Overrides = overrides;
+        ReportedParameters.SendChanges(session, reported, superuser);
+        session.Connection.Flush();
+    }
+
+    /// <summary>State that cannot be seen, or that cannot be restored exactly.</summary>
+    private static StateEffects GetHiddenStatePins(ClientSession session, StateEffects effects, StateProbeResult result)
+    {
+        var hasForeignEncoding =
+            (session.Reported.Rules & LexerRules.NonUtf8) != 0 && (result.HasNonAscii || !session.Overrides.IsAscii);
+        var mayBeSetByFunction =
+            session.Pool!.Database.Schema.CustomSettings.IsMissingFunctionSettings
+            && (effects & StateEffects.Unknown) != 0;
+        return (effects & StateEffects.UnknownSettingName) != 0 || hasForeignEncoding || mayBeSetByFunction
+            ? StateEffects.UnknownSettingName
+            : StateEffects.None;
+    }
+
+    /// <summary>Settings and statements that keep the client on its server, and what is configured to do so.</summary>
+    private static StateEffects GetPolicyPins(ClientSession session, StateEffects categories, StateProbeResult result)
+    {
+        var tracker = session.StateTracker!;
+        var pinsAll = tracker.Mode != SessionStateMode.Follow;
+        var pins = pinsAll && result.Channels.Count > 0 ? StateEffects.Listens : StateEffects.None;
+        if (
+            tracker.UnrestorableSettings.Length > 0
+            || (
+                pinsAll
+                && (categories & StateEffects.Settings) != 0
+                && !session.Overrides.Matches(session.LoginValues.Overrides)
+            )
+        )
+            pins |= StateEffects.Settings;
+        if (result.Prepared.Count > 0 && (pinsAll || session.SqlPrepared.All.Any(text => !text.IsPortable)))
+            pins |= StateEffects.Prepares;
+        return pins;
+    }
+
+    private static bool IsServerSynced(ClientSession session, ServerConnection server) =>
+        server.Pool.Database.Config.Identity.Setting is null
+        && session.Overrides.Matches(server.Overrides)
+        && server.SqlPrepared.CanServe(session.SqlPrepared)
+        && SessionSync.AreChannelsSynced(session, server);
+
+    /// <summary>Removes state that should have been refused, and warns the client.</summary>
+    private static async Task<bool> DiscardStateAsync(ClientSession session, ServerConnection server)
+    {
+        var tracker = session.StateTracker!;
+        var description = StateMessages.Describe(tracker.Pins);
+        tracker.Pins = StateEffects.None;
+        if (await ServerReset.RunAsync(server) is { } error)
+            return session.Lease.Fail("session state could not be dropped", error);
+        (session.Overrides, tracker.UnrestorableSettings) = (session.LoginValues.Overrides, []);
+        session.SqlPrepared = SqlPreparedStatements.Empty;
+        BackendMessages.WriteNoticeResponse(
+            session.Connection,
+            ErrorFields.Create(
+                "WARNING",
+                SqlState.FeatureNotSupported,
+                $"discarded session state: {description} (transaction_state = refuse)"
+            )
+        );
+        session.Connection.Flush();
+        return true;
+    }
+
+    /// <summary>The way to capture a session's state.</summary>
+    /// <param name="Categories">The kinds of state that may have changed.</param>
+    /// <param name="NamesToQuery">The settings that are asked for by name; null if the server lists all.</param>
+    /// <param name="Probe">Null if everything is known.</param>
+    private readonly record struct ProbePlan(
+        StateEffects Categories,
+        string[]? NamesToQuery,
+        StateProbe? Probe,
+        bool IsProbePrepared
+    );
+}

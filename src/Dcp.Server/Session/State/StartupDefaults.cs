@@ -1,0 +1,300 @@
+using System.Text;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The parameters of a client's startup packet. On a connection of its own they would be the session's defaults, which
+/// RESET, SET TO DEFAULT and DISCARD ALL restore. dcp's servers were started without them. So dcp sets them again after
+/// a RESET, before the client learns that its request is complete, and does not report any other value meanwhile.
+/// Settings of connect_query count as startup parameters too.
+/// </summary>
+/// <param name="values">The client's overrides at the end of its login.</param>
+/// <param name="canQueryServer">The server can be asked which parameters it has lost. Otherwise all are set that it may
+/// have lost.</param>
+internal sealed class StartupDefaults(ParameterValues values, bool canQueryServer)
+{
+    /// <summary>Limit of prepared statements that are remembered.</summary>
+    private const int MaxPrepared = 1000;
+
+    /// <summary>The effect of the present request if it changes a single setting.</summary>
+    private SessionStep? _singleChange;
+    private bool _mayReset;
+
+    /// <summary>The parameters that the server has lost, as far as known.</summary>
+    private bool _areAllLost;
+    private string? _singleLostName;
+
+    /// <summary>
+    /// The parameters whose last change may be a RESET. Their values alone cannot show that: the client may have set
+    /// one to the database's default, as in SET app.tenant = ''.
+    /// </summary>
+    private HashSet<string>? _resetNames;
+
+    /// <summary>
+    /// The parameters whose last change is a SET LOCAL … TO DEFAULT, which ends with the transaction.
+    /// </summary>
+    private HashSet<string>? _locallyResetNames;
+
+    /// <summary>The client's prepared statements that may reset a parameter or set an unlisted one, by name.</summary>
+    private Dictionary<string, SqlAnalysis>? _prepared;
+
+    /// <summary>
+    /// The server may have lost some of the parameters. They have to be set again before its next request.
+    /// </summary>
+    internal bool NeedsRestore { get; private set; }
+
+    /// <summary>
+    /// A statement that may reset parameters was sent, and no <see cref="InterceptedRequest"/> has ended since.
+    /// </summary>
+    internal bool HasPendingReset { get; set; }
+
+    /// <summary>The parameters, in the database's spelling.</summary>
+    internal ParameterValues Values => values;
+
+    /// <summary>
+    /// The next request has to wait until the server is quiet, because it may reset parameters, or because an
+    /// earlier one has.
+    /// </summary>
+    /// <param name="body">Empty if it has not arrived whole.</param>
+    internal bool RequiresInterception(
+        ServerConnection server,
+        FrontendCode type,
+        ReadOnlySpan<byte> body,
+        in SqlAnalysis analysis
+    )
+    {
+        if (HasPendingReset || (NeedsRestore && (server.Replies.IsBusy || CanRestoreNow(server))))
+            return true;
+
+        return canQueryServer && (MayReset(analysis) || (type == FrontendCode.Bind && MayReset(GetAnalysis(body))));
+    }
+
+    /// <summary>Records a Parse for the server, whose statement may be a RESET.</summary>
+    internal void OnParse(ReadOnlySpan<byte> body, in SqlAnalysis analysis)
+    {
+        var isRelevant = MayReset(analysis) || SetsUnlisted(analysis);
+        if ((!isRelevant && _prepared is null) || !StatementHeader.TryRead(FrontendCode.Parse, body, out var head))
+            return;
+
+        var key = Encoding.UTF8.GetString(head.Name);
+        if (!isRelevant)
+            _prepared!.Remove(key);
+        else if (_prepared is not { Count: >= MaxPrepared })
+            (_prepared ??= [])[key] = analysis;
+    }
+
+    /// <summary>Records a Bind for the server.</summary>
+    internal void OnBind(ServerConnection server, ReadOnlySpan<byte> body)
+    {
+        if (_prepared is not null)
+            OnStatement(GetAnalysis(body), isAlone: false, server.Dialect);
+    }
+
+    /// <summary>
+    /// The text to send instead, if the query may reset parameters and has further statements, which must see them;
+    /// null if the query can be sent as it is.
+    /// </summary>
+    /// <param name="schema">Settings that need a privilege are left for afterwards, because the role may lack
+    /// it.</param>
+    internal ResetRewrite? GetRewrite(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, SchemaEffects schema) =>
+        analysis.MayReset && !analysis.HasAny(SqlTraits.LocallyAnswerable)
+            ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name)))
+            : null;
+
+    /// <summary>Records a statement that is sent.</summary>
+    /// <param name="isAlone">The server runs nothing else until it has answered.</param>
+    internal void OnStatement(in SqlAnalysis analysis, bool isAlone, Dialect dialect)
+    {
+        if (analysis.Details is null && !analysis.CodeMayReset)
+            return;
+
+        HasPendingReset |= canQueryServer && MayReset(analysis);
+        foreach (var step in analysis.Steps)
+            RecordStep(step, dialect);
+
+        if (analysis.CodeMayReset)
+        {
+            (NeedsRestore, _singleLostName) = (true, null);
+            var resetsAll = (analysis.IndirectEffects & StateEffects.AnySetting) != 0;
+            foreach (var name in (analysis.IndirectEffects & StateEffects.Resets) == 0 ? [] : values.Names)
+            {
+                if (
+                    (resetsAll && !ParameterValues.IsRole(name))
+                    || analysis.Details?.Settings.Contains(name, StringComparer.OrdinalIgnoreCase) == true
+                )
+                    RecordReset(name);
+            }
+        }
+
+        if (!analysis.MayReset)
+            return;
+
+        var isSingleChange =
+            isAlone
+            && !_mayReset
+            && analysis.HasAny(SqlTraits.LocallyAnswerable)
+            && analysis.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var settingName }]
+            && (
+                settingName is null
+                || !(ParameterValues.IsRole(settingName) || SettingNames.AreEqual(settingName, SettingNames.Encoding))
+            );
+        (_singleChange, _mayReset) = (isSingleChange ? analysis.Steps[0] : null, true);
+    }
+
+    /// <summary>Records a set_config with NULL, which resets a setting without a command tag that says so.</summary>
+    internal void OnSilentReset(string name)
+    {
+        if (!Has(name))
+            return;
+
+        (NeedsRestore, _singleLostName) = (true, null);
+        RecordReset(name);
+    }
+
+    /// <summary>Records that the server has answered, and owes no reply.</summary>
+    internal void OnEvents(RelayEvents events)
+    {
+        var (singleChange, mayReset) = (_singleChange, _mayReset);
+        (_singleChange, _mayReset) = (null, false);
+        var isReset = (events & (RelayEvents.Reset | RelayEvents.DiscardedAll)) != 0;
+        if (!isReset && !(mayReset && (events & RelayEvents.Set) != 0))
+            return;
+
+        var name = singleChange?.Name.Text;
+        if (name is not null && !Has(name))
+            return;
+
+        // RESET ALL does not change a role.
+        _areAllLost |=
+            (events & RelayEvents.DiscardedAll) != 0 || (singleChange is not null && name is null && !values.HasRole);
+        (NeedsRestore, _singleLostName) = (true, NeedsRestore ? null : name);
+    }
+
+    internal bool Has(string name) => values[name] is not null;
+
+    /// <summary>The last change of this parameter may be a RESET.</summary>
+    internal bool MayHaveReset(string name) => NeedsRestore && _resetNames?.Contains(name) == true;
+
+    /// <summary>A parameter that pg_settings does not list has this value because it was reset.</summary>
+    internal bool IsLost(ServerConnection server, string name, string value) =>
+        SettingNames.IsUnlisted(name)
+        && MayHaveReset(name)
+        && (server.Replies.Status != TransactionStatus.Idle || _locallyResetNames?.Contains(name) != true)
+        && (server.Defaults[name] ?? value) == value;
+
+    /// <summary>The parameters can be set on the server now.</summary>
+    internal bool CanRestoreNow(ServerConnection server) =>
+        NeedsRestore
+        && server.CanRunQuery
+        && server.Replies.Status is TransactionStatus.Idle or TransactionStatus.InTransaction;
+
+    /// <summary>
+    /// Sets the parameters again that a RESET has removed. Values that the client has set since, and not reset, stay;
+    /// the server is asked which. False if the session has ended; the server is then closed.
+    /// </summary>
+    internal async Task<bool> RestoreAsync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        if (!canQueryServer)
+        {
+            MarkRestored();
+            return session.Overrides.Matches(server.Overrides) || await SessionSync.RunAsync(session);
+        }
+
+        var (lost, error) = (
+            values.Where(name => _areAllLost || SettingNames.AreEqual(name, _singleLostName ?? "")),
+            (ErrorFields?)null
+        );
+        if (!_areAllLost && _singleLostName is null)
+        {
+            (var result, error) = await SessionStateCapture.QuerySettingsAsync(session, server);
+            lost = values.Where(name =>
+                SettingNames.IsUnlisted(name)
+                    ? IsLost(server, name, result.Settings.GetValueOrDefault(name, ""))
+                    : !result.Settings.ContainsKey(name)
+            );
+        }
+
+        var isInBlock = server.Replies.Status != TransactionStatus.Idle;
+        error ??= await SettingsRestore.SetAsLoginAsync(server, lost, name =>
+            isInBlock && _locallyResetNames?.Contains(name) == true
+        );
+        // The server has them now, which no statement of the client shows.
+        if (lost.Count > 0)
+            session.StateTracker?.PendingSettings?.MarkIncomplete();
+        if (error is not null)
+            return session.Lease.Fail("could not restore startup parameters", error);
+
+        MarkRestored();
+        return true;
+    }
+
+    /// <summary>Records that the client's next server will have all parameters.</summary>
+    internal void MarkRestored()
+    {
+        NeedsRestore = _areAllLost = false;
+        _singleLostName = null;
+        _resetNames?.Clear();
+        _locallyResetNames?.Clear();
+    }
+
+    private static bool MayReset(in SqlAnalysis analysis) => analysis.MayReset || analysis.CodeMayReset;
+
+    private bool SetsUnlisted(in SqlAnalysis analysis)
+    {
+        foreach (var step in analysis.Steps)
+        {
+            if (step.Name.Text is { } name && SettingNames.IsUnlisted(name) && Has(name))
+                return true;
+        }
+
+        return false;
+    }
+
+    private void RecordStep(in SessionStep step, Dialect dialect)
+    {
+        // Any change of the session's user changes its role.
+        var name =
+            step.Name.Text is { } stepName && ParameterValues.IsRole(stepName) ? SettingNames.Role : step.Name.Text;
+        if (
+            name is not null
+            && step is { Kind: StepKind.Reset, IsLocal.Text: "true" }
+            && Has(name)
+            && _resetNames?.Contains(name) != true
+        )
+            (_locallyResetNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
+        else if (step.Kind is StepKind.Reset or StepKind.ResetAll or StepKind.DiscardAll)
+            _locallyResetNames?.RemoveWhere(other => name is null || SettingNames.AreEqual(other, name));
+
+        if (name is not null && step is { Kind: StepKind.Reset, IsUncertain: true })
+            OnSilentReset(name);
+        else if (name is not null && step.Kind == StepKind.Reset)
+            RecordReset(name);
+        else if (name is not null && step is { Kind: StepKind.Set, IsUncertain: false })
+            _resetNames?.Remove(name);
+
+        if (step.Kind is not (StepKind.ResetAll or StepKind.DiscardAll))
+            return;
+
+        foreach (var other in values.Names)
+        {
+            if (step.Kind == StepKind.DiscardAll || dialect.ResetAllMayResetRole || !ParameterValues.IsRole(other))
+                RecordReset(other);
+        }
+    }
+
+    private void RecordReset(string name)
+    {
+        if (Has(name))
+            (_resetNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
+    }
+
+    private SqlAnalysis GetAnalysis(ReadOnlySpan<byte> bind) =>
+        _prepared is not null && StatementHeader.TryRead(FrontendCode.Bind, bind, out var head)
+            ? _prepared.GetValueOrDefault(Encoding.UTF8.GetString(head.Name))
+            : default;
+}

@@ -1,9 +1,0 @@
-namespace Dcp.Server.Sizing;
-
-/// <summary>The load that a database reports.</summary>
-/// <param name="Pressure">The database is overloaded from 1 on; 0 if it is not asked.</param>
-/// <param name="Text">The underlying figures, for the log and the console.</param>
-internal sealed record DatabaseSignal(double Pressure, string Text)
-{
-    internal static readonly DatabaseSignal None = new(0, "");
-}

@@ -1,0 +1,219 @@
+using System.Text;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// Reads CREATE and ALTER: the objects that a statement touches, and the effects that it may give them. A statement
+/// that names nothing with an effect cannot give one to anything.
+/// </summary>
+internal static class DdlReader
+{
+    /// <summary>The effects that a definition passes on as they are. All others make it unknown.</summary>
+    private const StateEffects PropagatedEffects =
+        StateEffects.NotResettable
+        | StateEffects.NotRestorable
+        | StateEffects.UnknownSettingName
+        | StateEffects.ChangesScope;
+
+    internal const string MayBeTemporaryReason = "creates an object that may be temporary";
+
+    private enum ObjectKind : byte
+    {
+        /// <summary>An object that runs no code, such as a role or a schema.</summary>
+        Other,
+
+        /// <summary>A table or a view, or something that belongs to one.</summary>
+        Table,
+        Function,
+
+        /// <summary>
+        /// An object whose code runs without its name: an operator, a cast, a domain, an event trigger.
+        /// </summary>
+        Implicit,
+        Extension,
+    }
+
+    /// <summary>Reads a statement from its first word on.</summary>
+    internal static void Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
+    {
+        var isCreate = lexer.Is("create"u8);
+        lexer.Read();
+        if (lexer.Skip("or"u8))
+            lexer.Read();
+
+        // ALTER can move an object out of the temporary schema.
+        var isTemporary = isCreate && ReadPersistence(ref lexer, ref analyzer);
+        analyzer.AddEffects(isCreate ? StateEffects.None : StateEffects.ReleasesState, null);
+        analyzer.UseName(NameKey.SchemaChange);
+        var kind = GetKind(lexer);
+        var outer = analyzer.DefinitionEffects;
+        analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
+        var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTemp);
+        var defined =
+            analyzer.DefinitionEffects!.Value
+            | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
+        (analyzer.DefinitionEffects, analyzer.IsInQuery) = (outer, false);
+
+        // These count now, because CREATE TABLE AS runs its query.
+        const StateEffects immediate =
+            StateEffects.Executes | StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList;
+        analyzer.AddEffects(
+            (defined & immediate) | (isInTemp ? StateEffects.TempObjects : StateEffects.None),
+            "creates an object"
+        );
+
+        // The first schema of a search_path may be the temporary one.
+        if (isCreate && kind != ObjectKind.Other && !isTemporary)
+            analyzer.AddEffects(StateEffects.TempObjects, MayBeTemporaryReason, isIndirect: true);
+
+        var tempEffect = isInTemp ? StateEffects.TempObjects : StateEffects.None;
+        var effects = defined & PropagatedEffects;
+        if ((defined & ~(StateEffects.ChangesScope | StateEffects.ReleasesState | immediate | tempEffect)) != 0)
+            effects |= StateEffects.Unknown;
+
+        analyzer.HasDefinedEffects |= (effects & StateEffects.Unknown) != 0;
+        analyzer.AddEffects(
+            effects & ~(StateEffects.NotRestorable | StateEffects.UnknownSettingName),
+            "defines code with side effects",
+            true
+        );
+
+        // Later texts must learn of the effects of a temporary object too.
+        if ((isTemporary || isInTemp) && effects == StateEffects.None)
+            return;
+
+        var affectsAll = kind is ObjectKind.Implicit or ObjectKind.Extension || targets.Contains(NameKey.AnyTable);
+        analyzer.AddSchemaChange(
+            new SchemaChange(affectsAll ? [NameKey.EveryStatement] : [.. targets], effects, kind == ObjectKind.Function)
+        );
+    }
+
+    /// <summary>Reads and notes the words that make a new object temporary. True if they are there.</summary>
+    internal static bool ReadPersistence(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
+    {
+        _ = lexer.Skip("global"u8) || lexer.Skip("local"u8);
+        var isTemporary = lexer.Skip("temp"u8) || lexer.Skip("temporary"u8);
+        if (isTemporary)
+            analyzer.AddEffects(StateEffects.TempObjects, "creates a temporary object");
+
+        return isTemporary;
+    }
+
+    /// <summary>The current token names this language, as a word or as a string.</summary>
+    internal static bool IsLanguage(scoped in SqlLexer lexer, ReadOnlySpan<byte> language) =>
+        Ascii.EqualsIgnoreCase(lexer.Token, language);
+
+    private static ObjectKind GetKind(scoped in SqlLexer lexer) =>
+        StatementReader.GetLowerWord(lexer, stackalloc char[16]) switch
+        {
+            "function" or "procedure" or "routine" or "aggregate" => ObjectKind.Function,
+            "operator" or "cast" or "domain" or "event" or "transform" => ObjectKind.Implicit,
+            "extension" => ObjectKind.Extension,
+            "role" or "user" or "group" or "database" or "system" or "tablespace" or "default" => ObjectKind.Other,
+            _ => ObjectKind.Table,
+        };
+
+    /// <summary>Reads the rest of the statement. Returns the keys of the names that it may define or change.</summary>
+    /// <param name="isInTemp">The first of them is in the schema pg_temp.</param>
+    private static HashSet<ulong> ReadTargets(
+        ref SqlLexer lexer,
+        ref SqlAnalyzer analyzer,
+        ObjectKind kind,
+        out bool isInTemp
+    )
+    {
+        HashSet<ulong> targets = [];
+        isInTemp = false;
+        if (kind == ObjectKind.Other)
+            return targets;
+
+        var start = lexer;
+        NameReader nameReader = new(NameContext.Writes, ref analyzer);
+        var (depth, isTarget, isAtomic, isQuery) = (0, false, false, false);
+        for (; lexer.Kind != SqlTokenKind.End; lexer.Read())
+        {
+            // Rules and functions in SQL have statements within them.
+            if (lexer.IsStatementEnd && depth <= 0 && !isAtomic)
+                break;
+
+            depth += lexer.NestingDelta;
+            if (isAtomic)
+                isAtomic = !((lexer.IsStatementEnd || lexer.Is("atomic"u8)) && lexer.IsFollowedBy("end"u8));
+            else if (kind == ObjectKind.Function && depth == 0)
+                isAtomic = lexer.Is("begin"u8) && lexer.IsFollowedBy("atomic"u8);
+
+            if (isQuery && lexer.Is("execute"u8))
+            {
+                StatementReader.ReadExecute(ref lexer, ref analyzer);
+                break;
+            }
+
+            analyzer.IsInQuery |= isQuery && kind == ObjectKind.Table && StatementReader.IsQuery(lexer);
+            isQuery = depth == 0 && lexer.Is("as"u8);
+            isInTemp |= isTarget && targets.Count == 0 && lexer.IsNamed("pg_temp"u8);
+            if (lexer.Kind == SqlTokenKind.EscapedWord)
+                targets.Add(NameKey.AnyTable);
+
+            if (isTarget && lexer.IsName && lexer.NextByte != '.' && !IsNoiseWord(lexer))
+            {
+                targets.Add(
+                    analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer)
+                        ? NameKey.AnyTable
+                        : NameKey.From(lexer.Token)
+                );
+                isTarget = false;
+            }
+
+            nameReader.Visit(lexer, ref analyzer);
+
+            // Aggregates, operators and ALTER FUNCTION name a function without parentheses.
+            if (lexer.IsName && kind is ObjectKind.Function or ObjectKind.Implicit)
+                analyzer.UseName(NameKey.From(lexer.Token));
+
+            isTarget =
+                PrecedesTarget(lexer, targets.Count == 0)
+                || (isTarget && (lexer.IsName || lexer.IsSymbol('.') || lexer.IsSymbol('(')));
+        }
+
+        if (kind == ObjectKind.Function)
+            ReadBody(start, ref analyzer);
+
+        return targets;
+    }
+
+    private static bool IsNoiseWord(scoped in SqlLexer lexer) =>
+        lexer.Is("if"u8) || lexer.Is("not"u8) || lexer.Is("exists"u8) || lexer.Is("only"u8) || lexer.Is("of"u8);
+
+    /// <summary>The next name may gain effects: the object itself, its table, its new name, or a parent.</summary>
+    private static bool PrecedesTarget(scoped in SqlLexer lexer, bool isFirst) =>
+        StatementReader.GetLowerWord(lexer, stackalloc char[16]) switch
+        {
+            "function" or "procedure" or "routine" or "aggregate" or "on" => isFirst,
+            "table" or "view" or "to" or "partition" or "inherit" or "inherits" or "references" => true,
+            _ => false,
+        };
+
+    /// <summary>Reads the code of a function, if the statement has any.</summary>
+    private static void ReadBody(SqlLexer lexer, ref SqlAnalyzer analyzer)
+    {
+        SqlLexer body = default;
+        var (isSql, isPlpgsql, isDeclaredHarmless) = (false, false, false);
+        for (; !lexer.IsStatementEnd; lexer.Read())
+        {
+            isDeclaredHarmless |= lexer.Is("immutable"u8) || lexer.Is("stable"u8);
+            var next = lexer;
+            if (lexer.Is("language"u8) && next.Read())
+                (isSql, isPlpgsql) = (IsLanguage(next, "sql"u8), IsLanguage(next, "plpgsql"u8));
+            else if (lexer.Is("as"u8) && next.Read() && (next.IsString || next.Kind == SqlTokenKind.Parameter))
+                body = next;
+        }
+
+        if (body.Kind == SqlTokenKind.End)
+            return;
+
+        if ((isSql || isPlpgsql) && body.TryGetString(out var code))
+            analyzer.AnalyzeCode(code, isSql ? null : RoutineArguments.None);
+        else if (isSql || isPlpgsql || !isDeclaredHarmless)
+            analyzer.AddEffects(StateEffects.Unknown, "defines a function that dcp cannot analyze");
+    }
+}

@@ -1,0 +1,309 @@
+using System.Buffers.Text;
+using System.Runtime.InteropServices;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The fixed part of dynamic SQL, from strings, <c>||</c>, <c>format</c> and variables that hold only these. Names and
+/// values that the routine quotes become placeholders. With anything else in it, the SQL is unknown.
+/// </summary>
+internal readonly ref struct DynamicSqlTemplate
+{
+    internal const string UnknownReason = "runs EXECUTE with SQL that dcp cannot predict";
+
+    /// <summary>Stands for any name, or part of one. UTF8 does not use this byte.</summary>
+    private const byte NamePlaceholder = 0xFF;
+
+    private const int MaxDepth = 8;
+
+    private readonly ReadOnlySpan<byte> _body;
+    private readonly RoutineVariables _variables;
+    private readonly LexerRules _rules;
+    private readonly List<byte> _sql = [];
+
+    /// <summary>The positions at which the text may continue in more than one way.</summary>
+    private readonly HashSet<int> _optionalBoundaries = [];
+
+    /// <summary>The positions between a value of a variable and another one that may replace it.</summary>
+    private readonly List<int> _alternativeBoundaries = [];
+
+    private DynamicSqlTemplate(ReadOnlySpan<byte> body, RoutineVariables variables, LexerRules rules)
+    {
+        _body = body;
+        _variables = variables;
+        _rules = rules;
+    }
+
+    /// <summary>Stands for any value: a parameter that no client can give.</summary>
+    private static ReadOnlySpan<byte> ValuePlaceholder => " $0 "u8;
+
+    private static ReadOnlySpan<byte> Separators => " \t\r\n(),;="u8;
+
+    /// <summary>The current name is computed, at least in part.</summary>
+    internal static bool IsPlaceholder(scoped in SqlLexer lexer) =>
+        lexer.IsName && lexer.Token.Contains(NamePlaceholder);
+
+    /// <summary>The SQL that the expression at this position gives; null if it is unknown.</summary>
+    internal static byte[]? Build(ReadOnlySpan<byte> body, int start, RoutineVariables variables, LexerRules rules)
+    {
+        DynamicSqlTemplate template = new(body, variables, rules);
+        var lexer = template.LexerAt(start);
+        var isKnown =
+            template.ReadExpression(ref lexer, 0)
+            && (lexer.IsStatementEnd || lexer.Is("into"u8) || lexer.Is("using"u8) || lexer.Is("loop"u8));
+        return isKnown && template.AreBoundariesSafe() ? [.. template._sql] : null;
+    }
+
+    /// <summary>
+    /// The text has all optional parts, and they must not hide anything: no part may be the LOCAL of a SET, begin a
+    /// comment, turn a name into a call, or change where a word or a string ends.
+    /// </summary>
+    private bool AreBoundariesSafe()
+    {
+        if (_optionalBoundaries.Count == 0)
+            return true;
+
+        ReadOnlySpan<byte> sql = CollectionsMarshal.AsSpan(_sql);
+        SqlLexer lexer = new(sql, _rules);
+        var (isFirst, end) = (true, 0);
+        for (; lexer.Read(); (isFirst, end) = (lexer.IsStatementEnd, lexer.TokenEnd))
+        {
+            if (lexer.IsNamed("set_config"u8) || (isFirst && !lexer.IsStatementEnd && !IsTableStatement(lexer)))
+                return false;
+
+            var first = lexer.IsSymbol('(') ? end : lexer.TokenStart + 1;
+            if (Enumerable.Range(first, lexer.TokenEnd - first).Any(_optionalBoundaries.Contains))
+                return false;
+        }
+
+        return sql.IndexOf("--"u8) < 0 && sql.IndexOf("/*"u8) < 0 && !MayMergeTokens(sql);
+    }
+
+    /// <summary>Two parts may form one token if the parts between them are left out.</summary>
+    private bool MayMergeTokens(ReadOnlySpan<byte> sql)
+    {
+        var isInToken = false;
+        foreach (var at in _optionalBoundaries.Concat(_alternativeBoundaries).Order())
+        {
+            if (at == 0 || at >= sql.Length)
+                continue;
+
+            isInToken |= !Separators.Contains(sql[at - 1]);
+            if (isInToken && !Separators.Contains(sql[at]))
+                return true;
+        }
+
+        return false;
+    }
+
+    private static bool IsTableStatement(scoped in SqlLexer lexer) =>
+        StatementReader.IsQuery(lexer)
+        || StatementReader.GetLowerWord(lexer, stackalloc char[8])
+            is "insert"
+                or "update"
+                or "delete"
+                or "merge"
+                or "truncate"
+                or "create"
+                or "alter"
+                or "drop"
+                or "grant"
+                or "revoke"
+                or "analyze";
+
+    private SqlLexer LexerAt(int start)
+    {
+        SqlLexer lexer = new(_body, _rules);
+        lexer.MoveTo(start);
+        _variables.RemainingBytes -= lexer.TokenEnd - start;
+        return lexer;
+    }
+
+    /// <summary>Reads parts that are joined by <c>||</c>, and ends behind them.</summary>
+    private bool ReadExpression(scoped ref SqlLexer lexer, int depth)
+    {
+        do
+        {
+            var start = lexer.TokenStart;
+            var isKnown = depth <= MaxDepth && _variables.RemainingBytes > 0 && ReadTerm(ref lexer, depth);
+            _variables.RemainingBytes -= lexer.TokenEnd - start;
+            if (!isKnown)
+                return false;
+        } while (lexer.Skip('|') && lexer.Skip('|'));
+
+        return true;
+    }
+
+    private bool ReadTerm(scoped ref SqlLexer lexer, int depth)
+    {
+        var before = _sql.Count;
+        var isKnown = ReadOperand(ref lexer, depth);
+        while (lexer.Skip(':') && lexer.Skip(':'))
+        {
+            if (lexer.Is("regclass"u8) || lexer.Is("int"u8) || lexer.Is("integer"u8) || lexer.Is("bigint"u8))
+            {
+                CollectionsMarshal.SetCount(_sql, before);
+                isKnown = TryAppend([NamePlaceholder]);
+            }
+            else if (!lexer.Is("text"u8) && !lexer.Is("varchar"u8))
+            {
+                return false;
+            }
+
+            lexer.Read();
+        }
+
+        return isKnown;
+    }
+
+    /// <summary>Reads a string, a call or a variable, and ends behind it even if it is unknown.</summary>
+    private bool ReadOperand(scoped ref SqlLexer lexer, int depth)
+    {
+        var first = lexer;
+        if (lexer.Skip('('))
+            return ReadExpression(ref lexer, depth + 1) && lexer.Skip(')');
+
+        if (!lexer.IsName)
+        {
+            lexer.Read();
+            return first.Kind == SqlTokenKind.Number
+                ? TryAppend(first.Token)
+                : first.TryGetString(out var text) && TryAppend(text);
+        }
+
+        var name = lexer.ReadName() ?? "";
+        if (!lexer.IsSymbol('('))
+            return _variables[name] is { } variable
+                && ExpandVariable(name, variable, depth, depth > 0 || lexer.IsSymbol('|') || lexer.IsSymbol(':'));
+
+        var arguments = ReadArguments(ref lexer);
+        return name.Replace("pg_catalog.", "", StringComparison.Ordinal) switch
+        {
+            "quote_ident" or "to_char" => TryAppend([NamePlaceholder]),
+            "quote_literal" or "quote_nullable" => TryAppend(ValuePlaceholder),
+            "format" => ExpandFormat(arguments, depth),
+            "concat" => ReadAllArguments(arguments, depth),
+            _ => false,
+        };
+    }
+
+    /// <summary>The positions of a call's arguments. The reader ends behind the call.</summary>
+    private static List<int> ReadArguments(scoped ref SqlLexer lexer)
+    {
+        List<int> starts = [];
+        var depth = 0;
+        do
+        {
+            depth += lexer.NestingDelta;
+            if (depth == 1 && (starts.Count == 0 || lexer.IsSymbol(',')))
+                starts.Add(lexer.TokenEnd);
+        } while (lexer.Read() && depth > 0);
+
+        return starts;
+    }
+
+    private bool ReadAllArguments(List<int> arguments, int depth)
+    {
+        foreach (var start in arguments)
+        {
+            if (!ReadWholeExpression(LexerAt(start), depth))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Reads an expression that must fill its argument or its assignment.</summary>
+    private bool ReadWholeExpression(SqlLexer lexer, int depth) =>
+        ReadExpression(ref lexer, depth + 1) && (lexer.IsStatementEnd || lexer.IsSymbol(',') || lexer.IsSymbol(')'));
+
+    private bool ExpandFormat(List<int> arguments, int depth)
+    {
+        // An optional part of the format would shift the arguments of the parts after it.
+        var (before, boundaryCount) = (_sql.Count, _optionalBoundaries.Count);
+        if (!ReadWholeExpression(LexerAt(arguments[0]), depth) || _optionalBoundaries.Count > boundaryCount)
+            return false;
+
+        ReadOnlySpan<byte> format = _sql[before..].ToArray();
+        CollectionsMarshal.SetCount(_sql, before);
+        for (var next = 1; format.IndexOf((byte)'%') is >= 0 and var at; format = format[1..])
+        {
+            TryAppend(format[..at]);
+            format = format[(at + 1)..];
+            if (Utf8Parser.TryParse(format, out ushort position, out var digits) && format[digits..] is [(byte)'$', ..])
+            {
+                next = position;
+                format = format[(digits + 1)..];
+            }
+
+            var isKnown = format switch
+            {
+                [(byte)'%', ..] => TryAppend("%"u8),
+                [(byte)'I', ..] => TryAppend([NamePlaceholder]),
+                [(byte)'L', ..] => TryAppend(ValuePlaceholder),
+                [(byte)'s', ..] => next > 0
+                    && next < arguments.Count
+                    && ReadWholeExpression(LexerAt(arguments[next]), depth),
+                _ => false,
+            };
+            if (!isKnown)
+                return false;
+
+            next += format[0] == '%' ? 0 : 1;
+        }
+
+        return TryAppend(format);
+    }
+
+    /// <summary>
+    /// Adds all values of a variable. One that is appended to the variable follows the one before it. The others are
+    /// alternatives: whole statements if the variable begins one, and otherwise only names are understood.
+    /// </summary>
+    private bool ExpandVariable(string name, RoutineVariables.Variable variable, int depth, bool isFollowed)
+    {
+        if (variable.IsSafe || variable.HasUnknownValue || variable.Assignments.Count == 0)
+            return variable.IsSafe && TryAppend([NamePlaceholder]);
+
+        var before = _sql.Count;
+        var alternatives = 0;
+        foreach (var start in variable.Assignments)
+        {
+            var lexer = LexerAt(start);
+            var lookahead = lexer;
+            if (lookahead.IsName && lookahead.ReadName() == name && lookahead.Skip('|') && lookahead.Skip('|'))
+            {
+                lexer = lookahead;
+                _optionalBoundaries.Add(_sql.Count);
+            }
+            else if (alternatives++ > 0)
+            {
+                _alternativeBoundaries.Add(_sql.Count);
+                TryAppend(";"u8);
+            }
+
+            if (!ReadWholeExpression(lexer, depth))
+                return false;
+        }
+
+        if (alternatives <= 1)
+            return true;
+
+        if (_sql[before..].TrueForAll(letter => SqlLexer.IsWordPart(letter) || letter is (byte)'.' or (byte)';'))
+        {
+            CollectionsMarshal.SetCount(_sql, before);
+            return TryAppend([NamePlaceholder]);
+        }
+
+        // The text after the variable follows each of its values.
+        if (isFollowed)
+            _optionalBoundaries.Add(_sql.Count);
+
+        return before == 0;
+    }
+
+    private bool TryAppend(scoped ReadOnlySpan<byte> text)
+    {
+        _sql.AddRange(text);
+        return _sql.Count <= 4 * _body.Length;
+    }
+}

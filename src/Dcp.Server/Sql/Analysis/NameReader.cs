@@ -1,0 +1,233 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The kind of text that <see cref="NameReader"/> reads.</summary>
+[Flags]
+internal enum NameContext : byte
+{
+    Sql = 0,
+
+    /// <summary>The statement may write to any table that it names.</summary>
+    Writes = 1 << 0,
+
+    /// <summary>PL/pgSQL: INTO names variables, and reading stops in front of EXECUTE.</summary>
+    Routine = 1 << 1,
+
+    /// <summary>A condition in PL/pgSQL: reading also stops in front of THEN.</summary>
+    Condition = 1 << 2,
+
+    /// <summary>Parentheses hold options and columns.</summary>
+    NoCalls = 1 << 3,
+
+    /// <summary>A SELECT, within which no statement can write.</summary>
+    Select = 1 << 4,
+
+    /// <summary>The head of a loop in PL/pgSQL: reading also stops in front of LOOP.</summary>
+    Loop = 1 << 5,
+}
+
+/// <summary>
+/// Finds the functions, views and tables in the rest of a statement. It needs no grammar: every name counts as a table,
+/// as one that is written to after a word such as INSERT, and as a function in front of a parenthesis.
+/// </summary>
+internal struct NameReader
+{
+    private NameContext _context;
+    private int _depth;
+
+    /// <summary>The keyword in front of the current name, with all its parts.</summary>
+    private Keyword _previousKeyword;
+
+    /// <summary>The current token is part of a name that begins with pg_temp.</summary>
+    private bool _isTemporary;
+
+    /// <summary>The statement has DISTINCT or OPERATOR, so a call may follow a closing parenthesis.</summary>
+    private bool _hasPrefix;
+
+    private bool _isAfterDot;
+    private bool _isAfterColon;
+
+    internal NameReader(NameContext context, ref SqlAnalyzer analyzer)
+    {
+        _context = context;
+        analyzer.UseName(NameKey.EveryStatement);
+        if ((context & NameContext.Writes) != 0)
+            RecordWrite(ref analyzer);
+    }
+
+    /// <summary>Reads from the current token to the end of the statement, or to where the context says.</summary>
+    internal static void Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer, NameContext context)
+    {
+        NameReader nameReader = new(context, ref analyzer);
+        while (!lexer.IsStatementEnd && nameReader.Visit(lexer, ref analyzer))
+            lexer.Read();
+    }
+
+    /// <summary>Records the current token. False if reading stops in front of it.</summary>
+    internal bool Visit(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
+    {
+        if (!lexer.IsName)
+        {
+            VisitNonName(lexer, ref analyzer);
+            return true;
+        }
+
+        var key = NameKey.From(lexer.Token);
+        var keyword = Keywords.Classify(key);
+        var next = lexer.NextByte;
+        if ((next == '(' && _previousKeyword != Keyword.Into) || lexer.IsDotCall)
+            VisitCall(lexer, key, keyword, ref analyzer);
+
+        var isLabel = _previousKeyword is Keyword.As or Keyword.Into;
+        if (lexer.Kind == SqlTokenKind.QuotedWord || _isAfterDot || (next == '.' && keyword != Keyword.Into) || isLabel)
+            keyword = Keyword.None;
+
+        if (keyword != Keyword.None && !VisitKeyword(lexer, keyword, ref analyzer))
+            return false;
+
+        VisitTable(lexer, key, ref analyzer);
+        if (next != '.')
+            (_previousKeyword, _isTemporary) = (keyword, false);
+
+        _isAfterDot = false;
+        return true;
+    }
+
+    private static void RecordWrite(ref SqlAnalyzer analyzer) =>
+        analyzer.Traits |=
+            SqlTraits.RequiresPrimary | SqlTraits.UsesSequence | (analyzer.Depth > 0 ? SqlTraits.CodeWrites : 0);
+
+    private void VisitNonName(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
+    {
+        if (lexer.Kind == SqlTokenKind.EscapedWord)
+            analyzer.AddEffects(StateEffects.Unknown | analyzer.PermanentEffects, "has a name with Unicode escapes");
+
+        if (lexer.IsString && analyzer.RoutesReads && HostDependentNames.IsReadOnlySetting(lexer.Token))
+            analyzer.Traits |= HostDependentNames.Traits;
+
+        _isAfterDot = lexer.IsSymbol('.');
+        if (_isAfterDot)
+            return;
+
+        _depth += lexer.NestingDelta;
+
+        // A type follows two colons, and an alias follows a closing parenthesis.
+        var isBeforeName = lexer.IsSymbol(':') ? _isAfterColon : lexer.IsSymbol(')') && !_hasPrefix;
+        _previousKeyword = isBeforeName ? Keyword.BeforeName : Keyword.None;
+        _isAfterColon = lexer.IsSymbol(':') && lexer.Remaining is [(byte)':', ..];
+        _isTemporary = false;
+    }
+
+    private bool VisitKeyword(scoped in SqlLexer lexer, Keyword keyword, ref SqlAnalyzer analyzer)
+    {
+        var isRoutine = (_context & NameContext.Routine) != 0;
+        switch (keyword)
+        {
+            case Keyword.Prefix:
+                _hasPrefix = true;
+                break;
+            case Keyword.Select when _depth <= 0 && (_context & NameContext.Writes) == 0:
+                _context |= NameContext.Select;
+                break;
+            case Keyword.Write
+                when (_context & NameContext.Select) != 0 || (_previousKeyword == Keyword.For && !isRoutine):
+                // FOR UPDATE only locks, unless it opens a cursor in PL/pgSQL.
+                analyzer.Traits |= SqlTraits.RequiresPrimary;
+                break;
+            case Keyword.Write:
+                RecordWrite(ref analyzer);
+                _context |= NameContext.Writes;
+                break;
+            case Keyword.For:
+                if (lexer.IsFollowedBy("share"u8) || lexer.IsFollowedBy("key"u8))
+                    analyzer.Traits |= SqlTraits.RequiresPrimary;
+                break;
+            case Keyword.Into
+                when (_previousKeyword != Keyword.Write || (_context & NameContext.Select) != 0) && !isRoutine:
+                var table = lexer;
+                table.Read();
+                if (!DdlReader.ReadPersistence(ref table, ref analyzer))
+                    analyzer.AddEffects(StateEffects.TempObjects, DdlReader.MayBeTemporaryReason, isIndirect: true);
+                break;
+            case Keyword.Execute when isRoutine:
+            case Keyword.Then when _depth <= 0 && RoutineReader.IsHeaderEnd(lexer, _context):
+                return false;
+        }
+
+        return true;
+    }
+
+    private readonly void VisitCall(scoped in SqlLexer lexer, ulong key, Keyword keyword, ref SqlAnalyzer analyzer)
+    {
+        if (keyword == Keyword.SetConfig)
+        {
+            SettingReader.ReadCall(lexer, ref analyzer);
+        }
+        else if (keyword == Keyword.Function)
+        {
+            var effect = BuiltIns.ExactEffects[key];
+            analyzer.AddEffects(effect.Effects, effect.Description);
+            analyzer.Traits |= effect.Traits;
+        }
+
+        // Elsewhere a name is a table's, a type's or a column's. A temporary function was read when it was made.
+        var mayBeUnknownFunction =
+            keyword == Keyword.None
+            && _previousKeyword is not (Keyword.BeforeName or Keyword.As)
+            && (_context & NameContext.NoCalls) == 0
+            && !_isTemporary
+            && !lexer.IsDotCall
+            && !IsCteName(lexer);
+        if (!mayBeUnknownFunction)
+            analyzer.UseName(key);
+        else if (analyzer.Depth == 0 || !DynamicSqlTemplate.IsPlaceholder(lexer))
+            analyzer.UseFunction(key, lexer);
+        else if (analyzer.DefinitionEffects is null)
+            analyzer.AddEffects(StateEffects.Unknown, "calls a function whose name is computed");
+    }
+
+    /// <summary>The name is followed by columns, AS and a statement, as in a WITH clause.</summary>
+    private static bool IsCteName(SqlLexer lexer)
+    {
+        lexer.Read();
+        while (lexer.Read() && lexer.IsName && lexer.Read() && lexer.IsSymbol(',')) { }
+        if (!lexer.Skip(')') || !lexer.Skip("as"u8))
+            return false;
+
+        lexer.Skip("not"u8);
+        lexer.Skip("materialized"u8);
+        return lexer.Skip('(')
+            && (StatementReader.IsQuery(lexer) || Keywords.Classify(NameKey.From(lexer.Token)) == Keyword.Write);
+    }
+
+    private void VisitTable(scoped in SqlLexer lexer, ulong key, ref SqlAnalyzer analyzer)
+    {
+        var name = lexer.Token;
+        var isWrite = (_context & NameContext.Writes) != 0;
+        analyzer.UseTable(
+            analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer) ? NameKey.AnyTable : key,
+            isWrite
+        );
+        if (name.Length < 5 || (name[0] | 0x20) is not ('p' or 't' or 'i' or 'l'))
+            return;
+
+        if (analyzer.RoutesReads && HostDependentNames.Contains(name))
+            analyzer.Traits |= HostDependentNames.Traits;
+
+        if (
+            SqlLexer.StartsWithIgnoreCase(name, "pg_temp"u8)
+            && name[7..] is [] or [(byte)'_', >= (byte)'0' and <= (byte)'9', ..]
+        )
+        {
+            analyzer.AddEffects(StateEffects.TempObjects, "uses a temporary object");
+            _isTemporary = true;
+        }
+        else if (lexer.IsNamed("pg_prepared_statements"u8) || lexer.IsNamed("pg_prepared_statement"u8))
+        {
+            analyzer.AddEffects(StateEffects.ReadsPreparedList, null);
+        }
+        else if (isWrite && lexer.IsNamed("pg_settings"u8))
+        {
+            analyzer.AddEffects(StateEffects.Unknown, "may update pg_settings", isIndirect: true);
+        }
+    }
+}

@@ -1,0 +1,184 @@
+using System.Runtime.CompilerServices;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// A shortcut to the analysis of the most common texts, as fast as a text search. It knows neither strings nor
+/// comments, and gives up at anything that could matter. A property test shows that its analysis equals that of the
+/// lexer.
+/// </summary>
+internal static class QuickScan
+{
+    private const SqlTraits ReadTraits = SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.Query;
+    private const SqlTraits WriteTraits =
+        SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.UsesSequence | SqlTraits.RequiresPrimary;
+
+    private static readonly SqlDetails s_beginDetails = new() { Steps = [new(StepKind.Begin)] };
+    private static readonly SqlDetails s_endDetails = new() { Steps = [new(StepKind.End)] };
+
+    /// <summary>False if the text has to be read token by token.</summary>
+    internal static bool TryAnalyze(
+        ReadOnlySpan<byte> sql,
+        LexerRules rules,
+        SchemaEffects schema,
+        out SqlAnalysis analysis
+    )
+    {
+        analysis = default;
+        var start = 0;
+        while (start < sql.Length && sql[start] is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
+            start++;
+
+        var (word, end) = (0UL, start);
+        for (; end < sql.Length && SqlLexer.IsWordPart(sql[end]) && end - start < sizeof(ulong); end++)
+            word = word << 8 | (uint)(sql[end] | 0x20);
+
+        var rest = sql[end..];
+        switch (word)
+        {
+            case 0x73656c656374
+                when !schema.HasReadEffects && !(schema.RoutesReads && PrimaryKeywordScanner.MayContain(rest)): // select
+                return IsHarmless(rest, rules, schema, ReadTraits, ref analysis);
+            case 0x757064617465 or 0x64656c657465 when !schema.HasWriteEffects: // update, delete
+                return IsHarmless(rest, rules, schema, WriteTraits, ref analysis);
+            case 0x696e73657274 when !schema.HasWriteEffects: // insert
+                return IsHarmless(SkipInsertTable(rest), rules, schema, WriteTraits, ref analysis);
+            case 0x626567696e when IsAtEnd(rest): // begin
+                analysis = new(default, default, SqlTraits.Ordinary, s_beginDetails);
+                return true;
+            case 0x636f6d6d6974 or 0x656e64 or 0x726f6c6c6261636b when IsAtEnd(rest): // commit, end, rollback
+                analysis = new(default, default, SqlTraits.Ordinary, s_endDetails);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>
+    /// False if the first letters show that the text is not <see cref="SqlTraits.LocallyAnswerable"/>.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool MayBeLocallyAnswerable(ReadOnlySpan<byte> sql) =>
+        sql.Length > 7
+        && (char)(sql[0] | 0x20) switch
+        {
+            's' => (sql[2] | 0x20) == 't' || (sql[7] | 0x20) == 'p' || sql[7] <= ' ',
+            'u' => (sql[1] | 0x20) == 'n',
+            'd' => (sql[2] | 0x20) != 'l',
+            'i' or 'b' or 'w' => false,
+            _ => true,
+        };
+
+    private static bool IsHarmless(
+        ReadOnlySpan<byte> sql,
+        LexerRules rules,
+        SchemaEffects schema,
+        SqlTraits traits,
+        ref SqlAnalysis analysis
+    )
+    {
+        if ((rules & (LexerRules.AsciiUnsafe | LexerRules.Uncertain)) != 0)
+            return false;
+
+        StateHintScanner scanner = new(sql);
+        while (scanner.TryNext(out var at))
+        {
+            var rest = sql[(at + 1)..];
+            var isHarmless = sql[at] switch
+            {
+                (byte)';' => IsAtEnd(rest),
+                _ when rest is [(byte)'(', ..] => IsHarmlessCall(sql[..(at + 1)], schema),
+                (byte)'&' => rest is not [(byte)'"', ..],
+                (byte)'n' or (byte)'N' => at == 0 || !SqlLexer.StartsWithIgnoreCase(sql[(at - 1)..], "into"u8),
+                (byte)'p' or (byte)'P' => !SqlLexer.StartsWithIgnoreCase(rest, "g_"u8),
+                _ => !FollowsValue(sql, at),
+            };
+            if (!isHarmless)
+                return false;
+        }
+
+        analysis = new SqlAnalysis(default, default, traits);
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsAtEnd(ReadOnlySpan<byte> rest)
+    {
+        foreach (var letter in rest)
+        {
+            if (letter is not ((byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n' or (byte)';'))
+                return letter == 0;
+        }
+
+        return true;
+    }
+
+    /// <summary>
+    /// The text after <c>INTO table (</c>, whose parenthesis is no call; all of it if it looks different.
+    /// </summary>
+    private static ReadOnlySpan<byte> SkipInsertTable(ReadOnlySpan<byte> sql)
+    {
+        if (!SqlLexer.StartsWithIgnoreCase(sql, " into "u8))
+            return sql;
+
+        var at = " into".Length;
+        do
+        {
+            var isQuoted = ++at < sql.Length && sql[at] == '"';
+            var start = at += isQuoted ? 1 : 0;
+            while (at < sql.Length && SqlLexer.IsWordPart(sql[at]))
+                at++;
+
+            // pg_temp and pg_settings have effects of their own.
+            if (
+                at == start
+                || !SqlLexer.IsWordStart(sql[start])
+                || SqlLexer.StartsWithIgnoreCase(sql[start..], "pg_"u8)
+            )
+                return sql;
+
+            if (isQuoted && (at == sql.Length || sql[at++] != '"'))
+                return sql;
+        } while (at < sql.Length && sql[at] == '.');
+
+        var rest = sql[at..].TrimStart((byte)' ');
+        return rest is [(byte)'(', ..] ? rest : sql[at..];
+    }
+
+    /// <summary>The parenthesis after this text follows no name, or one that is known to do nothing of note.</summary>
+    private static bool IsHarmlessCall(ReadOnlySpan<byte> before, SchemaEffects schema)
+    {
+        var end = before.Length;
+        while (end > 0 && before[end - 1] <= ' ')
+        {
+            // The line may end with a comment, and the name stand before that.
+            if (before[--end] is (byte)'\n' or (byte)'\r' && LastLine(before[..end]).IndexOf("--"u8) >= 0)
+                return false;
+        }
+
+        var start = end;
+        while (start > 0 && SqlLexer.IsWordPart(before[start - 1]))
+            start--;
+
+        if (start == end)
+            return end == 0 || before[end - 1] is not ((byte)'"' or (byte)'/');
+
+        return ReferenceEquals(schema.Find(NameKey.From(before[start..end])), NameEffect.None)
+            && !before[start..end].Contains((byte)'$');
+    }
+
+    private static ReadOnlySpan<byte> LastLine(ReadOnlySpan<byte> text) =>
+        text[(text.LastIndexOfAny((byte)'\n', (byte)'\r') + 1)..];
+
+    /// <summary>The dot after this mark may follow a value, and is not within a number, a name or a path.</summary>
+    private static bool FollowsValue(ReadOnlySpan<byte> sql, int mark)
+    {
+        var dot = sql[mark + 1] == '.' ? mark + 1 : mark + 2;
+        return sql[dot - 1] switch
+        {
+            (byte)'/' => sql[..dot].EndsWith("*/"u8),
+            >= (byte)'0' and <= (byte)'9' => sql[..dot].TrimEnd("0123456789"u8).EndsWith((byte)'$'),
+            _ => true,
+        };
+    }
+}

@@ -1,0 +1,391 @@
+using System.Buffers.Binary;
+using System.Text;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// Collects the analysis of a text while its tokens are read. For a client's text it looks names up at once. For the
+/// body of a stored function it only lists them, and <see cref="SchemaGraph"/> connects them later.
+/// </summary>
+internal struct SqlAnalyzer
+{
+    /// <summary>
+    /// Limit of code within code: a DO block that executes a text that defines a function, and so on.
+    /// </summary>
+    private const int MaxDepth = 6;
+
+    /// <summary>Maximum number of steps and names that are kept for one text. With more, the text is unknown.</summary>
+    private const int MaxItems = 1000;
+
+    /// <summary>Limit of the bytes of code that are read for one text, since dynamic SQL multiplies them.</summary>
+    private const int MaxCodeBytes = 8 << 20;
+
+    private SchemaEffects? _schema;
+    private long _codeBytes;
+    private StateEffects _effects;
+    private StateEffects _indirectEffects;
+    private string? _reason;
+    private bool _isReasonForUnknown;
+    private bool _mayReset;
+    private int _statementCount;
+    private int _answerableCount;
+    private SqlTraits _statementTraits;
+
+    /// <summary>A bit for each of the first parameters that the Parse declares with a type other than text.</summary>
+    private ulong _nonTextParameters;
+
+    /// <summary>The same for those that are boolean.</summary>
+    private ulong _booleanParameters;
+
+    private List<SessionStep>? _steps;
+    private List<StatementReference>? _references;
+    private List<SchemaChange>? _changes;
+    private List<ulong>? _unknownCalls;
+    private string[]? _settings;
+
+    /// <summary>The keys of all names in a stored function; null for a client's text.</summary>
+    private HashSet<ulong>? _usedNames;
+
+    internal LexerRules Rules { get; set; }
+
+    internal SqlTraits Traits { get; set; }
+
+    /// <summary>0 for the text's own statements, and more within the code that they run or define.</summary>
+    internal int Depth { get; private set; }
+
+    /// <summary>The effects of the objects that a statement defines; null outside of such a statement.</summary>
+    internal StateEffects? DefinitionEffects { get; set; }
+
+    /// <summary>
+    /// An earlier statement of the text has defined something with effects, which no catalog has yet.
+    /// </summary>
+    internal bool HasDefinedEffects { get; set; }
+
+    /// <summary>The current definition has reached its query, where unknown names may be functions again.</summary>
+    internal bool IsInQuery { get; set; }
+
+    /// <summary>The name in a DEALLOCATE.</summary>
+    internal byte[]? DeallocatedName { get; set; }
+
+    /// <summary>The current statement runs exactly once if the text succeeds.</summary>
+    internal readonly bool IsTopLevel => Depth == 0 && DefinitionEffects is null;
+
+    /// <summary>The context of a name matters, because the text may go to a standby.</summary>
+    internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
+
+    /// <summary>Lasts, if the database has one of the known functions whose effect ends with the connection.</summary>
+    internal readonly StateEffects PermanentEffects =>
+        _schema is { } schema
+        && BuiltIns.PermanentFunctions.Any(function => schema.Defines(NameKey.From(function.Name)))
+            ? StateEffects.NotResettable
+            : StateEffects.None;
+
+    /// <summary>Reads a client's text token by token.</summary>
+    internal static SqlAnalysis Analyze(ReadOnlySpan<byte> sql, LexerRules rules, SchemaEffects schema)
+    {
+        var end = sql.IndexOf((byte)0) is >= 0 and var zero ? zero : sql.Length;
+        var text = sql[..end];
+        SqlAnalyzer analyzer = new() { _schema = schema, Rules = rules };
+        analyzer.ReadParameterTypes(sql[end..]);
+        if ((rules & LexerRules.Uncertain) != 0 && (text.Contains((byte)'\\') || !Ascii.IsValid(text)))
+            analyzer.AddEffects(StateEffects.Unknown, "follows a change to how string literals are parsed");
+
+        StatementReader.ReadAll(text, ref analyzer);
+        analyzer.DetectDynamicReset(text);
+        return analyzer.Build(text);
+    }
+
+    /// <summary>Reads the body of a stored function. Returns its own effect, and the keys of the names in it.</summary>
+    /// <param name="arguments">Its arguments; null for a function in SQL.</param>
+    internal static (NameEffect DirectEffect, ulong[] UsedNames) AnalyzeFunction(
+        ReadOnlySpan<byte> body,
+        RoutineArguments? arguments
+    )
+    {
+        SqlAnalyzer analyzer = new() { _usedNames = [] };
+        analyzer.AnalyzeCode(body, arguments);
+        analyzer.DetectDynamicReset(body);
+        var effects = analyzer._indirectEffects & ~(StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList);
+        NameEffect directEffect = new(
+            effects,
+            analyzer.Traits & SqlTraits.Inherited,
+            analyzer._settings ?? [],
+            analyzer._reason
+        );
+        return (directEffect, [.. analyzer._usedNames!]);
+    }
+
+    /// <summary>Reads code within a statement: SQL, or PL/pgSQL if it has <paramref name="arguments"/>.</summary>
+    internal void AnalyzeCode(ReadOnlySpan<byte> code, RoutineArguments? arguments)
+    {
+        if (Depth == MaxDepth || (_codeBytes += code.Length) > MaxCodeBytes)
+        {
+            AddEffects(StateEffects.Unknown, "has too much code to analyze");
+            return;
+        }
+
+        Depth++;
+        var rules = Rules;
+
+        // Code is read when it runs, by the rules of that moment.
+        foreach (var variant in (ReadOnlySpan<LexerRules>)[rules, rules ^ LexerRules.BackslashEscapes])
+        {
+            if (variant != rules && (code.IndexOf("\\'"u8) < 0 || HasUnterminatedQuote(code, variant)))
+                break;
+
+            Rules = variant;
+            if (arguments is null)
+                StatementReader.ReadAll(code, ref this);
+            else
+                RoutineReader.Read(code, arguments, ref this);
+        }
+
+        Rules = rules;
+        Depth--;
+    }
+
+    /// <summary>Counts one of the text's own statements.</summary>
+    /// <param name="kind">Its traits if it is the only one.</param>
+    internal void CountStatement(SqlTraits kind)
+    {
+        if (Depth > 0)
+            return;
+
+        _statementCount++;
+        _statementTraits = kind;
+    }
+
+    /// <summary>Records effects of the current statement.</summary>
+    /// <param name="reason">The rest of a sentence about the statement.</param>
+    internal void AddEffects(StateEffects effects, string? reason, bool isIndirect = false)
+    {
+        if (DefinitionEffects is { } definitionEffects)
+            DefinitionEffects = definitionEffects | effects;
+        else if (Depth > 0 || isIndirect)
+            _indirectEffects |= effects;
+        else
+            _effects |= effects;
+
+        // The most expensive reason is the one to tell.
+        var isUnknown = (effects & StateEffects.Unknown) != 0;
+        if (
+            reason is not null
+            && (effects & ~StateEffects.Transient) != 0
+            && (_reason is null || (isUnknown && !_isReasonForUnknown))
+        )
+            (_reason, _isReasonForUnknown) = (reason, isUnknown);
+    }
+
+    /// <summary>Records a name, or one of the keys of <see cref="NameKey"/> that stand for many.</summary>
+    internal void UseName(ulong key)
+    {
+        if (_usedNames is not null)
+            _usedNames.Add(key);
+        else if (_schema!.Find(key) is { } effect)
+            Inherit(effect);
+    }
+
+    /// <summary>Records a name that may be a table's or a view's.</summary>
+    internal void UseTable(ulong key, bool isWrite)
+    {
+        if (_schema is not { HasReadEffects: false })
+            UseName(NameKey.WithUse(key, NameUse.Read));
+
+        if (isWrite && _schema is not { HasWriteEffects: false })
+            UseName(NameKey.WithUse(key, NameUse.Write));
+    }
+
+    /// <summary>
+    /// Records the call of a function. One that the database did not have may be new, and do anything.
+    /// </summary>
+    internal void UseFunction(ulong key, scoped in SqlLexer name)
+    {
+        var isDeclared = DefinitionEffects is not null && !IsInQuery;
+        if (_usedNames is not null || isDeclared || _schema!.Find(key) is not null || _schema.IsKnownNonFunction(key))
+        {
+            UseName(key);
+            return;
+        }
+
+        AddEffects(
+            StateEffects.Unknown,
+            _isReasonForUnknown ? null : $"calls {name.Name}, which dcp has not analyzed yet",
+            true
+        );
+        Traits |= SqlTraits.RequiresPrimary | SqlTraits.UsesSequence;
+        if ((_unknownCalls ??= []).Count < MaxItems)
+            _unknownCalls.Add(key);
+    }
+
+    /// <summary>The database has a function of its own with this key, which may hide PostgreSQL's.</summary>
+    internal readonly bool IsRedefined(ulong key) => _schema?.Defines(key) == true;
+
+    /// <summary>The value of this parameter arrives as text, or as a truth value if one is wanted.</summary>
+    internal readonly bool IsParameterReadable(int parameter, bool isBoolean) =>
+        parameter is > 0 and <= 64
+        && ((isBoolean ? _nonTextParameters & ~_booleanParameters : _nonTextParameters) >> (parameter - 1) & 1) == 0;
+
+    /// <summary>Records a step of the text's own statements. A step with a tag completes a statement.</summary>
+    internal void AddStep(in SessionStep step)
+    {
+        if (!IsTopLevel)
+            return;
+
+        _mayReset |= step.Kind is StepKind.Reset or StepKind.ResetAll or StepKind.DiscardAll;
+        if ((_steps ??= []).Count == MaxItems)
+        {
+            AddEffects(
+                StateEffects.Unknown | StateEffects.ChangesScope,
+                "has too many statements that change the session"
+            );
+            return;
+        }
+
+        _steps.Add(step);
+        _answerableCount += step.Tag is null ? 0 : 1;
+    }
+
+    /// <summary>Records a step that changes one setting. Within code, only its name is of use.</summary>
+    internal void AddSettingStep(in SessionStep step)
+    {
+        AddStep(step);
+        var name = step.Name.Text;
+        var isLocal = step.IsLocal.GetBoolean(default) == true;
+        if (!IsTopLevel && (name is null || SettingNames.AffectsScope(name)))
+            AddEffects(StateEffects.ChangesScope, null);
+
+        if (!IsTopLevel && step.IsLocal.GetBoolean(default) != false)
+            Traits |= SqlTraits.CodeSetsLocally;
+
+        // The seed outlasts the transaction, even with LOCAL.
+        var isSeed = name is not null && SettingNames.AreEqual(name, "seed");
+        if ((isLocal && !isSeed) || (name is not null && SettingNames.IsTransactionScoped(name)))
+            return;
+
+        var isTracked = name is not null && _schema?.CustomSettings?.TryAdd(name) != false;
+        if (!isTracked)
+            AddEffects(
+                StateEffects.Settings | StateEffects.UnknownSettingName,
+                "sets a setting whose name dcp cannot determine"
+            );
+        else if (isSeed)
+            AddEffects(StateEffects.NotObservable, "sets the seed of random()");
+        else if (IsTopLevel)
+            AddEffects(step.Tag == "RESET" ? StateEffects.Resets : StateEffects.Settings, _reason ?? $"sets {name}");
+        else if (step.Kind == StepKind.Reset && SettingNames.IsUnlisted(name!))
+            AddSettings([name!], StateEffects.Settings | StateEffects.Resets, _reason ?? $"resets {name}");
+        else if (step.Kind == StepKind.Reset)
+            AddEffects(StateEffects.AnySetting, $"resets {name}");
+        else
+            AddSettings([name!], StateEffects.Settings, _reason ?? $"sets {name}");
+    }
+
+    /// <summary>
+    /// Records the name of a prepared statement. If it occurs more than once, the first mention counts.
+    /// </summary>
+    internal void AddStatementReference(scoped in SqlLexer name, bool isPrepare)
+    {
+        if (Depth > 0 || !name.IsName)
+            return;
+
+        var bytes = Encoding.UTF8.GetBytes(name.Name);
+        if (
+            (_references ??= []).Count < MaxItems
+            && !_references.Exists(other => other.Name.AsSpan().SequenceEqual(bytes))
+        )
+            _references.Add(new StatementReference(bytes, isPrepare));
+    }
+
+    internal void AddSchemaChange(SchemaChange change)
+    {
+        Traits |= SqlTraits.ChangesSchema;
+        (_changes ??= []).Add(change);
+    }
+
+    /// <summary>A string that begins with RESET may be run by code that cannot be read.</summary>
+    private void DetectDynamicReset(ReadOnlySpan<byte> text)
+    {
+        if ((_indirectEffects & (StateEffects.Unknown | StateEffects.UnknownSettingName)) == 0)
+            return;
+
+        var word = "reset "u8;
+        for (; text.IndexOfAny("'$"u8) is >= 0 and var at; text = text[(at + 1)..])
+        {
+            if (text.Length > at + word.Length && Ascii.EqualsIgnoreCase(text.Slice(at + 1, word.Length), word))
+                _indirectEffects |= StateEffects.Resets | StateEffects.AnySetting;
+        }
+    }
+
+    private void Inherit(NameEffect effect)
+    {
+        Traits |= effect.Traits;
+        if (effect.Effects != StateEffects.None)
+            AddSettings(effect.Settings, effect.Effects, effect.Reason);
+    }
+
+    private void AddSettings(string[] names, StateEffects effects, string? reason)
+    {
+        _settings = NameEffect.Union(_settings ?? [], names, ref effects);
+        AddEffects(effects, reason, isIndirect: true);
+    }
+
+    private readonly SqlAnalysis Build(ReadOnlySpan<byte> sql)
+    {
+        var traits =
+            Traits
+            | (
+                _statementCount == 0 ? SqlTraits.Ordinary
+                : _statementCount == 1 ? _statementTraits
+                : SqlTraits.None
+            );
+        // A standby rejects a write, whatever else it does.
+        if ((traits & (SqlTraits.Dml | SqlTraits.Query)) == SqlTraits.Dml)
+            traits &= ~SqlTraits.HostDependent;
+
+        if (
+            _answerableCount > 0
+            && _answerableCount == _statementCount
+            && ((_effects | _indirectEffects) & StateEffects.Unknown) == 0
+        )
+            traits |= SqlTraits.LocallyAnswerable;
+
+        if (_steps is null && _references is null && _changes is null && _reason is null && DeallocatedName is null)
+            return new SqlAnalysis(_effects, _indirectEffects, traits);
+
+        SqlDetails details = new()
+        {
+            Steps = _steps?.ToArray() ?? [],
+            Settings = _settings ?? [],
+            StatementReferences = _references?.ToArray() ?? [],
+            DeallocatedName = _statementCount == 1 ? DeallocatedName : null,
+            SchemaChanges = _changes?.ToArray() ?? [],
+            UnknownCalls = _unknownCalls?.ToArray() ?? [],
+            MayReset = _mayReset,
+            StateCause = _reason is null ? null : new StateCause(StoredFingerprint.FromSql(sql), _reason),
+        };
+        return new SqlAnalysis(_effects, _indirectEffects, traits, details);
+    }
+
+    private static bool HasUnterminatedQuote(ReadOnlySpan<byte> code, LexerRules rules)
+    {
+        SqlLexer lexer = new(code, rules);
+        while (lexer.Read()) { }
+        return lexer.IsUnterminated;
+    }
+
+    /// <param name="rest">The zero after a text, and in a Parse the types of its parameters.</param>
+    private void ReadParameterTypes(ReadOnlySpan<byte> rest)
+    {
+        const int boolean = 16,
+            text = 25,
+            unknown = 705,
+            varchar = 1043;
+        var bit = 1UL;
+        for (var at = 1 + sizeof(short); at + sizeof(int) <= rest.Length && bit != 0; at += sizeof(int), bit <<= 1)
+        {
+            var type = BinaryPrimitives.ReadInt32BigEndian(rest[at..]);
+            _nonTextParameters |= type is 0 or text or unknown or varchar ? 0 : bit;
+            _booleanParameters |= type == boolean ? bit : 0;
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// Finds the places in a statement's text that need a closer look: each <c>;</c> and <c>&amp;</c>, the <c>n</c> of INTO
+/// and the <c>p</c> of <c>pg_</c> in either case, whatever the next letter; the byte before a <c>(</c>, unless it is a
+/// comma, or before a <c>.</c> that follows no name; and the last but one byte of a parameter before a <c>.</c>. It
+/// reads sixteen bytes at a time, because every statement of every client is searched.
+/// </summary>
+internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
+{
+    private const byte CaseBit = 0x20;
+
+    /// <summary>The number of bytes after the first one that the longest mark needs.</summary>
+    private const int Lookahead = 2;
+
+    private readonly ReadOnlySpan<byte> _sql = sql;
+
+    /// <summary>
+    /// Marks that were found but not returned yet: one bit for each byte, beginning at <see cref="_start"/>.
+    /// </summary>
+    private uint _found;
+    private int _start;
+
+    /// <summary>The first byte that was not searched yet.</summary>
+    private int _next;
+
+    /// <summary>The next mark, in order. False if there is none.</summary>
+    internal bool TryNext(out int at)
+    {
+        var last = _sql.Length - Vector128<byte>.Count - Lookahead;
+        while (_found == 0)
+        {
+            if (last < 0 || _next >= last + Vector128<byte>.Count)
+                return TryNextScalar(out at);
+            // The last vector may overlap the one before, whose marks were already returned.
+            var start = Math.Min(_next, last);
+            _found = FindHints(ref MemoryMarshal.GetReference(_sql), start) >> (_next - start);
+            _start = _next;
+            _next = start + Vector128<byte>.Count;
+        }
+
+        at = _start + BitOperations.TrailingZeroCount(_found);
+        _found &= _found - 1;
+        return true;
+    }
+
+    private bool TryNextScalar(out int at)
+    {
+        while (_next < _sql.Length)
+        {
+            at = _next++;
+            if (IsHint(_sql[at..]))
+                return true;
+        }
+
+        at = -1;
+        return false;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsHint(ReadOnlySpan<byte> rest) =>
+        rest switch
+        {
+            [(byte)';' or (byte)'&', ..] or [not (byte)',', (byte)'(', ..] => true,
+            [(byte)')' or (byte)']' or (byte)'/' or <= (byte)' ', (byte)'.', ..] => true,
+            [var one, var two, (byte)'.', ..] => char.IsAsciiDigit((char)two)
+                && (one == '$' || char.IsAsciiDigit((char)one)),
+            [var one, _, var three, ..] => (one | CaseBit, three | CaseBit) is ('n', 'o') or ('p', '_' | CaseBit),
+            _ => false,
+        };
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static uint FindHints(ref byte first, int start)
+    {
+        var one = Vector128.LoadUnsafe(ref first, (nuint)start);
+        var two = Vector128.LoadUnsafe(ref first, (nuint)start + 1);
+        var letter = one | Vector128.Create(CaseBit);
+        var three = Vector128.LoadUnsafe(ref first, (nuint)start + 2);
+        var third = three | Vector128.Create(CaseBit);
+        var into = Is(letter, 'n') & Is(third, 'o');
+        var pgPrefix = Is(letter, 'p') & Is(third, (char)('_' | CaseBit));
+        var request = Vector128.AndNot(Is(two, '('), Is(one, ','));
+        var hints = Is(one, ';') | Is(one, '&') | into | pgPrefix | request;
+        if ((Is(two, '.') | Is(three, '.')) != Vector128<byte>.Zero)
+        {
+            hints |= Is(two, '.') & (Is(one, ')') | Is(one, ']') | Is(one, '/') | IsBetween(one, '\0', ' '));
+            hints |= Is(three, '.') & IsBetween(two, '0', '9') & (Is(one, '$') | IsBetween(one, '0', '9'));
+        }
+
+        return hints.ExtractMostSignificantBits();
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> Is(Vector128<byte> bytes, char letter) =>
+        Vector128.Equals(bytes, Vector128.Create((byte)letter));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<byte> IsBetween(Vector128<byte> bytes, char min, char max) =>
+        Vector128.LessThanOrEqual(bytes - Vector128.Create((byte)min), Vector128.Create((byte)(max - min)));
+}

@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// Names of custom settings (<c>app.tenant</c>) that clients have used. A database lists its own settings but not
+/// these, so it has to be asked for each. Any thread.
+/// </summary>
+internal sealed class CustomSettingNames
+{
+    /// <summary>
+    /// Maximum number of names, as each makes every probe a little slower. Clients with others keep a server of their
+    /// own.
+    /// </summary>
+    internal const int MaxCount = 200;
+
+    private const int MaxNameLength = 63 * 2 + 1;
+
+    private readonly ConcurrentDictionary<string, bool> _names = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Lock _gate = new();
+    private volatile string[] _all = [];
+
+    private readonly ConcurrentDictionary<string, ulong> _bits = new(StringComparer.OrdinalIgnoreCase);
+
+    internal IReadOnlyList<string> All => _all;
+
+    /// <summary>There was no room for a setting that a function changes.</summary>
+    internal bool IsMissingFunctionSettings { get; private set; }
+
+    /// <summary>
+    /// Adds a setting's name if it is a custom one, with two parts. False if there is no room for it.
+    /// </summary>
+    internal bool TryAdd(string name)
+    {
+        if (!name.Contains('.', StringComparison.Ordinal) || _names.ContainsKey(name))
+            return true;
+        // One at a time, so that an older list cannot replace a newer one.
+        lock (_gate)
+        {
+            if (_names.ContainsKey(name))
+                return true;
+            if (_names.Count >= MaxCount || name.Length > MaxNameLength)
+                return false;
+            // The list comes first, because a thread that finds the name takes no lock.
+            _all = [.. _all.Append(name).Order(StringComparer.Ordinal)];
+            _names[name] = true;
+            return true;
+        }
+    }
+
+    /// <summary>The bit for a name in a set of names. 0 after the first 64 names.</summary>
+    internal ulong GetBit(string name)
+    {
+        if (_bits.TryGetValue(name, out var bit) || name.Length > MaxNameLength)
+            return bit;
+
+        lock (_gate)
+            return _bits.Count < 64 ? _bits.GetOrAdd(name, 1UL << _bits.Count) : 0;
+    }
+
+    internal IEnumerable<string> GetNames(ulong bits) =>
+        _bits.Where(item => (item.Value & bits) != 0).Select(item => item.Key);
+
+    /// <summary>Adds a setting that a function changes.</summary>
+    internal void AddFromFunction(string name) => IsMissingFunctionSettings |= !TryAdd(name);
+}

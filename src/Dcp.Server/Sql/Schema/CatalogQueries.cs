@@ -1,0 +1,209 @@
+using System.Globalization;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The queries for a PostgreSQL catalog. They return plain rows, and after the first time only those that have
+/// changed. The first column of each row names its <see cref="Part"/>. No query locks a user's table.
+/// </summary>
+internal static class CatalogQueries
+{
+    /// <summary>Objects with smaller ids are PostgreSQL's own.</summary>
+    private const string FirstUserOid = "16384";
+
+    /// <summary>
+    /// Makes a query independent of the settings that the server's last client has left. Clients need the server, so
+    /// it does not wait for a catalog table that VACUUM FULL or REINDEX has locked.
+    /// </summary>
+    internal const string Begin =
+        "SET LOCAL statement_timeout=0;SET LOCAL lock_timeout=50;"
+        + "SET LOCAL search_path=pg_catalog;SET LOCAL jit=off;"
+        + "SET LOCAL max_parallel_workers_per_gather=0;";
+
+    /// <summary>
+    /// On a primary, the response changes whenever a transaction ends that has written. It needs no <see
+    /// cref="Begin"/>.
+    /// </summary>
+    internal const string SelectSnapshot = "SELECT pg_catalog.txid_current_snapshot()";
+
+    /// <summary>The same as a column. Null on a standby, whose snapshots do not list running transactions.</summary>
+    private const string SnapshotColumn =
+        "CASE WHEN NOT pg_catalog.pg_is_in_recovery() THEN pg_catalog.txid_current_snapshot() END";
+
+    /// <summary>Each insert, update and delete changes this sum, whatever the order of the rows.</summary>
+    private const string RowChecksum = "sum(hashtext(xmin::text))";
+
+    /// <summary>
+    /// The custom settings that functions seem to change, for the time until a refresh tells exactly.
+    /// </summary>
+    internal const string SelectCustomSettings =
+        Begin
+        + "SELECT DISTINCT (regexp_matches(prosrc,'(?:set_config[[:space:]]*[(][[:space:]]*''+|[[:<:]]set[[:space:]]+"
+        + "(?:session[[:space:]]+)?\"?)([a-z_][a-z0-9_]*[.][a-z0-9_.]*[a-z0-9_])','gi'))[1] "
+        + $"FROM pg_proc WHERE oid>={FirstUserOid} AND prosrc ILIKE '%set%'";
+
+    /// <summary>
+    /// Letters that describe a function. <c>s</c>: it is in C and only serves a trigger, a type or an index.
+    /// <c>r</c>: its one argument may be a row, so it can be written as a column.
+    /// </summary>
+    private const string FunctionFlags =
+        "concat(CASE WHEN proargtypes::oid[] && '{2275,2281}' OR prolang IN (12,13) AND EXISTS(SELECT FROM pg_type t "
+        + "WHERE t.oid=prorettype AND typtype='p' AND typname !~ '^(void|record|any)') THEN 's' END,"
+        + "CASE WHEN pronargs=1 AND EXISTS(SELECT FROM pg_type t WHERE t.oid=proargtypes[0] AND typtype IN ('c','p')) "
+        + "THEN 'r' END)";
+
+    /// <summary>A longer function counts as unknown, because a row must fit into one message that dcp reads.</summary>
+    internal const string MaxSourceLength = "900000";
+
+    internal const char FunctionKind = 'f',
+        RelationKind = 'r';
+
+    /// <summary>
+    /// All parts but the first two are links: an owner, how it has to be used (<see cref="SchemaRows.Link"/>), and the
+    /// functions and relations that this runs.
+    /// </summary>
+    internal static readonly Part[] Parts =
+    [
+        new(
+            FunctionKind,
+            "pg_proc",
+            $"oid>={FirstUserOid}",
+            $"proname,provolatile,{FunctionFlags},{DependencyIds("concat(proargdefaults,{Body})")},"
+                + "(SELECT lanname FROM pg_language l WHERE l.oid=prolang),"
+                + $"CASE WHEN prolang IN (12,13) THEN '' WHEN octet_length(prosrc)<{MaxSourceLength} THEN prosrc END,"
+                + "array_to_string(proargnames,','),array_to_string(coalesce(proallargtypes,proargtypes::oid[]),','),"
+                + "CASE WHEN prolang=13 THEN (SELECT min(extname::text) "
+                + "FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
+                + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e') END"
+        ),
+        new(
+            RelationKind,
+            "pg_class",
+            $"relkind IN ('r','p','v','m','f','S') AND oid>={FirstUserOid}",
+            "relname,CASE relpersistence WHEN 'u' THEN 'S' ELSE relkind END"
+        ),
+        new(
+            't',
+            "pg_trigger",
+            $"(tgfoid>={FirstUserOid} OR tgqual IS NOT NULL)",
+            $"tgrelid,'w',concat_ws(' ',tgfoid,{DependencyIds("tgqual")})"
+        ),
+        new(
+            'w',
+            "pg_rewrite",
+            $"oid>={FirstUserOid}",
+            $"ev_class,CASE ev_type WHEN '1' THEN 'v' ELSE 'w' END,{DependencyIds("ev_action")}"
+        ),
+        new('d', "pg_attrdef", "true", $"adrelid,'w',{DependencyIds("adbin")}"),
+        new(
+            'c',
+            "pg_constraint",
+            $"(conbin IS NOT NULL OR contype='f') AND oid>={FirstUserOid}",
+            "CASE contype WHEN 'f' THEN confrelid ELSE conrelid END,CASE conrelid WHEN 0 THEN 'e' ELSE 'w' END,"
+                + $"CASE contype WHEN 'f' THEN 'r'||conrelid ELSE {DependencyIds("conbin")} END"
+        ),
+        new('p', "pg_policy", "true", $"polrelid,'u',{DependencyIds("concat(polqual,polwithcheck)")}"),
+        new('i', "pg_inherits", "true", "inhparent,'v','r'||inhrelid", "inhrelid::int8*4096+inhseqno"),
+        new(
+            'x',
+            "pg_index",
+            $"(indexprs IS NOT NULL OR indpred IS NOT NULL) AND indexrelid>={FirstUserOid}",
+            $"indrelid,'w',{DependencyIds("concat(indexprs,indpred)")}",
+            "indexrelid"
+        ),
+        new(
+            'a',
+            "pg_aggregate",
+            $"aggfnoid::oid>={FirstUserOid}",
+            "aggfnoid::oid,'c',concat_ws(' ',aggtransfn::oid,aggfinalfn::oid,aggcombinefn::oid,"
+                + "aggmtransfn::oid,aggminvtransfn::oid,aggmfinalfn::oid)",
+            "aggfnoid::oid"
+        ),
+        new('o', "pg_operator", $"oid>={FirstUserOid}", "0,'o',oprcode::oid"),
+        new('k', "pg_cast", $"oid>={FirstUserOid}", "0,'o',castfunc"),
+        new(
+            'y',
+            "pg_type",
+            $"typtype='d' AND typdefaultbin IS NOT NULL AND oid>={FirstUserOid}",
+            $"0,'e',{DependencyIds("typdefaultbin")}"
+        ),
+        new('e', "pg_event_trigger", "true", "0,'d',evtfoid"),
+    ];
+
+    /// <summary>
+    /// PostgreSQL's own functions: id, name, volatility and marks. Then the id of pg_settings, and the settings that a
+    /// session can change.
+    /// </summary>
+    internal static string SelectBuiltIns { get; } =
+        $"{Begin}SELECT 'b',oid,proname,provolatile,CASE provolatile WHEN 'v' THEN {FunctionFlags} ELSE '' END "
+        + $"FROM pg_proc WHERE oid<{FirstUserOid};SELECT 'b','pg_settings'::regclass::oid,string_agg(name,' ') "
+        // A superuser's texts are paths and libraries, which others may not even read. Distributions add their own.
+        + "FROM pg_settings WHERE name !~ '[.]|^transaction_[dir]' "
+        + "AND (context='user' OR context='superuser' AND (vartype<>'string' OR name='lc_messages'))"
+        // The settings that need no privilege, and those of preloaded modules.
+        + ";SELECT 'b',string_agg(name||'='||context,' ') FROM pg_settings WHERE context='user' OR name ~ '[.]'";
+
+    /// <summary>
+    /// Asks for the <see cref="SelectSnapshot"/>, and for the sum of the checksums that <see
+    /// cref="SelectChangeSummary"/> has for each part. It has to follow <see cref="Begin"/>.
+    /// </summary>
+    internal static string SelectChecksum { get; } =
+        $"SELECT {SnapshotColumn},{RowChecksum} FROM ("
+        + string.Join(" UNION ALL ", from part in Parts select $"SELECT xmin FROM {part.Table} WHERE {part.Filter}")
+        + ") x";
+
+    /// <summary>
+    /// Asks what is new. The first row has the oldest running transaction, the identity of a primary, the number of
+    /// PostgreSQL's own functions, and the <see cref="SelectSnapshot"/>. Each part has a row with the numbers of all
+    /// its rows and of the changed ones, and with their checksum.
+    /// </summary>
+    /// <param name="sinceXid">The oldest transaction whose changes may be unknown; null if all are.</param>
+    internal static string SelectChangeSummary(long? sinceXid) =>
+        $"{Begin}SELECT 'n',txid_snapshot_xmin(txid_current_snapshot()),CASE WHEN NOT pg_is_in_recovery() "
+        + "THEN concat(extract(epoch FROM pg_postmaster_start_time()),' ',"
+        + "(SELECT oid FROM pg_database WHERE datname=current_database())) END,"
+        + $"(SELECT count(*) FROM pg_proc WHERE oid<{FirstUserOid}),{SnapshotColumn};"
+        + string.Join(
+            " UNION ALL ",
+            from part in Parts
+            select $"SELECT '{part.Kind}',count(*),count(*) FILTER (WHERE {ChangedSince(sinceXid)}),{RowChecksum} "
+                + $"FROM {part.Table} WHERE {part.Filter}"
+        );
+
+    /// <summary>Parses a count or a sum. The sum of no rows is NULL.</summary>
+    internal static long ParseNumber(string? cell) => cell is null ? 0 : long.Parse(cell, CultureInfo.InvariantCulture);
+
+    /// <summary>Asks for the changed rows of these parts.</summary>
+    /// <param name="sinceXid">Null asks for all rows, and then the query does not use xmin.</param>
+    /// <param name="hasSqlBodies">PostgreSQL 14 and later: functions may have a parsed body.</param>
+    internal static string SelectRows(IEnumerable<Part> parts, long? sinceXid, bool hasSqlBodies) =>
+        Begin
+        + string.Concat(
+                from part in parts
+                select $"SELECT '{part.Kind}',{part.Id},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {ChangedSince(sinceXid)};"
+            )
+            .Replace("{Body}", hasSqlBodies ? "prosqlbody" : "NULL", StringComparison.Ordinal);
+
+    /// <summary>Asks for the ids of all rows of these parts, many in each row, to find those that are gone.</summary>
+    internal static string SelectIds(IEnumerable<Part> parts) =>
+        Begin
+        + string.Concat(
+            from part in parts
+            select $"SELECT '{part.Kind}',string_agg(id::text,' ') FROM (SELECT ({part.Id})::int8 AS id "
+                + $"FROM {part.Table} WHERE {part.Filter}) x GROUP BY id%64;"
+        );
+
+    /// <summary>
+    /// Frozen rows keep their transaction's number, so some very old ones look new. That is harmless.
+    /// </summary>
+    private static string ChangedSince(long? sinceXid) =>
+        sinceXid is { } xid ? $"(age(xmin)<=(SELECT age('{(uint)xid}'::xid)) AND age(xmin)>=0)" : "true";
+
+    /// <summary>The ids of the functions in a parsed expression, and with an <c>r</c> those of its relations.</summary>
+    private static string DependencyIds(string tree) =>
+        $"CASE WHEN {tree}::text<>'' THEN (SELECT string_agg(split_part(part,' ',1),' ') FROM unnest((string_to_array("
+        + $"replace(replace({tree}::text,'fnoid ','funcid '),':relid ','funcid r'),'funcid '))[2:]) part) END";
+
+    /// <summary>One table of the catalog, and the columns that matter.</summary>
+    internal sealed record Part(char Kind, string Table, string Filter, string Columns, string Id = "oid");
+}

@@ -1,0 +1,181 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The queries for CockroachDB's catalog, and their translation into the rows of <see cref="CatalogQueries"/>.
+/// CockroachDB does not report which rows have changed, and shows views and expressions as texts. Each text becomes a
+/// function in SQL that its owner runs. The queries only use tables that a node computes from the schema.
+/// </summary>
+internal sealed partial class CockroachCatalogQueries
+{
+    /// <summary>
+    /// CockroachDB ignores SET LOCAL outside a transaction block, even among several statements. The caller ends it.
+    /// </summary>
+    private const string Begin = "BEGIN;SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
+
+    /// <summary>The schemas of users. Up to 22.2, some built-in functions have none.</summary>
+    private const string UserSchemas =
+        "(SELECT oid FROM pg_namespace WHERE nspname NOT IN "
+        + "('pg_catalog','information_schema','crdb_internal','pg_extension'))";
+
+    /// <summary>The id of the type <c>trigger</c>.</summary>
+    private const string TriggerTypeOid = "2279";
+
+    /// <summary>Asks for the number of tables, views and indexes. PostgreSQL understands it too.</summary>
+    internal const string CountRelations = $"{Begin}SELECT count(*) FROM pg_class";
+
+    /// <summary>Asks for the built-in functions, as <see cref="CatalogQueries.SelectBuiltIns"/> does.</summary>
+    internal const string SelectBuiltIns =
+        $"{Begin}SELECT 'b',oid::int8,regexp_replace(proname::text,'^.*[.]',''),coalesce(provolatile::text,'v'),'' "
+        + $"FROM pg_proc WHERE pronamespace IS NULL OR pronamespace NOT IN {UserSchemas}";
+
+    /// <summary>
+    /// Asks for all other rows. Those of kind <c>x</c> have an owner, a role (<see cref="SchemaRows.Link"/>) and an
+    /// expression. pg_language is empty in the versions that only have functions in SQL.
+    /// </summary>
+    internal const string SelectAll =
+        $"{Begin}SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,"
+        + $"coalesce(lower(lanname::text),'sql'),CASE WHEN octet_length(prosrc)<{CatalogQueries.MaxSourceLength} "
+        + "THEN prosrc END,array_to_string(proargnames,','),NULL,NULL "
+        + $"FROM pg_proc p LEFT JOIN pg_language l ON l.oid=prolang WHERE pronamespace IN {UserSchemas};"
+        + "SELECT 'r',oid::int8,relname,relkind FROM pg_class "
+        + $"WHERE relkind IN ('r','p','v','m') AND relnamespace IN {UserSchemas};"
+        + "SELECT 'v',viewname,definition FROM pg_views "
+        + "WHERE schemaname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension');"
+        + "SELECT 't',tgrelid::int8,tgfoid::int8,tgqual::text FROM pg_trigger;"
+        + "SELECT 'k',confrelid::int8,conrelid::int8 FROM pg_constraint WHERE contype='f';"
+        + "SELECT 'x',conrelid::int8,'w',pg_get_expr(conbin,conrelid) FROM pg_constraint WHERE contype='c';"
+        + "SELECT 'x',adrelid::int8,'w',pg_get_expr(adbin,adrelid) FROM pg_attrdef;"
+        + "SELECT 'x',polrelid::int8,'u',concat_ws(',',pg_get_expr(polqual,polrelid),"
+        + "pg_get_expr(polwithcheck,polrelid)) FROM pg_policy";
+
+    private readonly List<string?[]> _rows = [];
+
+    /// <summary>The names of relations and of functions, by their ids.</summary>
+    private readonly Dictionary<string, string> _relations = [],
+        _functions = [];
+
+    /// <summary>Ids for the rows that the catalog does not have. CockroachDB counts its own upwards.</summary>
+    private uint _lastId = uint.MaxValue;
+
+    private CockroachCatalogQueries(IReadOnlyList<string?[]> rows)
+    {
+        foreach (var row in rows)
+        {
+            if (row is ["f" or "r", { } id, { } name, ..])
+                (row[0] == "f" ? _functions : _relations)[id] = name;
+        }
+
+        var relations = _relations.ToLookup(relation => relation.Value, relation => relation.Key);
+        foreach (var row in rows)
+            Add(row, relations);
+
+        if (!rows.Any(row => row is ["t", ..]))
+            AddUnlistedTriggers(rows);
+    }
+
+    /// <summary>Translates the response to <see cref="SelectAll"/>.</summary>
+    internal static List<string?[]> Translate(IReadOnlyList<string?[]> rows) => new CockroachCatalogQueries(rows)._rows;
+
+    private void Add(string?[] row, ILookup<string, string> relations)
+    {
+        switch (row)
+        {
+            case ["f", { } id, { } name, var volatility, _, var defaults, var language, var source, var names, _, _]:
+                var dependencies = AddExpression($"a default of {name}", defaults);
+                _rows.Add([
+                    "f",
+                    id,
+                    name,
+                    volatility,
+                    "",
+                    dependencies,
+                    language,
+                    NormalizeSource(source),
+                    names,
+                    null,
+                    null,
+                ]);
+                break;
+            case ["r", ..]:
+                _rows.Add(row);
+                break;
+            case ["v", { } view, var query]:
+                // Relations with the same name share their effects, so one of them is enough.
+                AddLink(relations[view].FirstOrDefault(), "u", AddFunction($"the query of {view}", query));
+                break;
+            case ["t", { } table, var function, var condition]:
+                AddLink(table, "w", function);
+                AddLink(table, "w", AddExpression($"a condition of {_relations.GetValueOrDefault(table)}", condition));
+                break;
+            case ["k", var parent, var child]:
+                AddLink(parent, "w", $"r{child}");
+                break;
+            case ["x", "0" or null, _, var expression]:
+                AddLink("0", "e", AddExpression("the check of a domain", expression));
+                break;
+            case ["x", { } table, { } role, var expression]:
+                var kind = role == "u" ? "a policy" : "an expression";
+                AddLink(table, role, AddExpression($"{kind} of {_relations.GetValueOrDefault(table)}", expression));
+                break;
+        }
+    }
+
+    /// <summary>Up to 25.2 pg_trigger is always empty, so any table may run any trigger function.</summary>
+    private void AddUnlistedTriggers(IReadOnlyList<string?[]> rows)
+    {
+        var functions = string.Join(
+            ' ',
+            from row in rows
+            where row is ["f", _, _, _, TriggerTypeOid, ..]
+            select row[1]
+        );
+        if (functions.Length == 0)
+            return;
+
+        var any = AddFunction("any trigger function", "", functions);
+        foreach (var table in _relations.Keys)
+            AddLink(table, "w", any);
+    }
+
+    /// <summary>Adds a function for an expression, and returns its id; null if the expression calls nothing.</summary>
+    private string? AddExpression(string name, string? text) =>
+        text is not null && text.Contains('(') ? AddFunction(name, $"SELECT {text}") : null;
+
+    private string AddFunction(string name, string? source, string? dependencies = null)
+    {
+        var id = NextId();
+        _rows.Add(["f", id, name, "s", "", dependencies, "sql", NormalizeSource(source), null, null, null]);
+        return id;
+    }
+
+    private void AddLink(string? owner, string role, string? dependencies)
+    {
+        if (owner is not null && dependencies is not null)
+            _rows.Add(["t", NextId(), owner, role, dependencies]);
+    }
+
+    private string NextId() => (--_lastId).ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>
+    /// A stored text may have type annotations, CockroachDB's name for <c>text</c>, and ids in place of the names of
+    /// functions.
+    /// </summary>
+    private string? NormalizeSource(string? text)
+    {
+        if (text is null)
+            return null;
+
+        text = text.Replace(":::", "::", StringComparison.Ordinal);
+        text = text.Replace("::STRING", "::text", StringComparison.Ordinal);
+        return FunctionById()
+            .Replace(text, match =>
+                _functions.TryGetValue(match.Groups[1].Value, out var name) ? Quote.Identifier(name) : match.Value
+            );
+    }
+
+    [GeneratedRegex(@"\[FUNCTION (\d+)\]")]
+    private static partial Regex FunctionById();
+}

@@ -1,0 +1,23 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The operator's statements about the functions of a database, which go before the catalog.</summary>
+/// <param name="HarmlessFunctions">Functions that leave nothing in a session (harmless_functions).</param>
+/// <param name="ReadFunctions">Functions that standbys may run (read_functions).</param>
+/// <param name="WriteFunctions">Functions that they must not run (write_functions).</param>
+/// <param name="RoutesReads">Statements may go to standbys.</param>
+internal sealed record FunctionDeclarations(
+    string HarmlessFunctions,
+    string ReadFunctions,
+    string WriteFunctions,
+    bool RoutesReads
+)
+{
+    internal static FunctionDeclarations None { get; } = new("", "", "", RoutesReads: false);
+
+    /// <summary>The keys of a list of names. Schemas do not count.</summary>
+    internal static HashSet<ulong> ParseKeys(string names) =>
+        [
+            .. from name in names.Split([',', ' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
+            select NameKey.From(name[(name.LastIndexOf('.') + 1)..]),
+        ];
+}

@@ -1,0 +1,173 @@
+using System.Collections.Concurrent;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The functions, views and tables of one database at one moment, with the effects of their use. The analysis of a text
+/// holds as long as this is the database's current object: every change makes a new one. Any thread.
+/// </summary>
+internal sealed class SchemaEffects
+{
+    private readonly SchemaGraph? _graph;
+    private readonly Dictionary<ulong, NameEffect> _effects;
+    private readonly BuiltIns _builtIns;
+
+    /// <summary>Names before parentheses that are no functions; null if no unknown name is taken for one.</summary>
+    private readonly IReadOnlySet<ulong>? _nonFunctions;
+
+    /// <summary>
+    /// The effects of names that clients have changed since the catalog was read; null if none has.
+    /// </summary>
+    private readonly ConcurrentDictionary<ulong, NameEffect>? _changed;
+
+    /// <param name="nonFunctions">Names that were called before the catalog was read, and are not in it.</param>
+    internal SchemaEffects(
+        SchemaGraph graph,
+        BuiltIns builtIns,
+        IReadOnlySet<ulong>? nonFunctions,
+        bool routesReads,
+        CustomSettingNames customSettings
+    )
+        : this(graph.Effects, routesReads, customSettings)
+    {
+        (_graph, _builtIns, _nonFunctions) = (graph, builtIns, nonFunctions);
+        foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
+            customSettings.AddFromFunction(name);
+    }
+
+    private SchemaEffects(Dictionary<ulong, NameEffect> effects, bool routesReads, CustomSettingNames? customSettings)
+    {
+        _effects = effects;
+        _builtIns = BuiltIns.Minimal;
+        RoutesReads = routesReads;
+        CustomSettings = customSettings;
+        foreach (var key in effects.Keys)
+            UpdateFlags(key);
+    }
+
+    private SchemaEffects(SchemaEffects other)
+    {
+        (_graph, _effects, _builtIns, _nonFunctions) = (
+            other._graph,
+            other._effects,
+            other._builtIns,
+            other._nonFunctions
+        );
+        _changed = other._changed ?? new();
+        (HasReadEffects, HasWriteEffects, RoutesReads, CustomSettings) = (
+            other.HasReadEffects,
+            other.HasWriteEffects,
+            other.RoutesReads,
+            other.CustomSettings
+        );
+    }
+
+    /// <summary>
+    /// The mere mention of some name may have an effect, so every name in a text has to be looked up.
+    /// </summary>
+    internal bool HasReadEffects { get; private set; }
+
+    /// <summary>The same for statements that write.</summary>
+    internal bool HasWriteEffects { get; private set; }
+
+    /// <summary>The analysis says whether a standby may run a text.</summary>
+    internal bool RoutesReads { get; }
+
+    /// <summary>The list to which texts add the custom settings that they name.</summary>
+    internal CustomSettingNames? CustomSettings { get; }
+
+    /// <inheritdoc cref="BuiltIns.Settings"/>
+    internal string[]? Settings => _builtIns.Settings;
+
+    internal SqlAnalysisCache AnalysisCache { get; } = new();
+
+    /// <summary>Names for clients whose session is not followed: only a text's own statements count.</summary>
+    internal static SchemaEffects Untracked { get; } = CreateEmpty(null, routesReads: false);
+
+    /// <summary>Names for a database in which no function, view or table has an effect.</summary>
+    internal static SchemaEffects CreateEmpty(CustomSettingNames? customSettings, bool routesReads) =>
+        new([], routesReads, customSettings);
+
+    /// <summary>Names for a database whose catalog is not read: every statement may do anything.</summary>
+    internal static SchemaEffects CreateUnknown(CustomSettingNames customSettings)
+    {
+        NameEffect all = new(
+            StateEffects.Unknown,
+            SqlTraits.RequiresPrimary | SqlTraits.UsesSequence,
+            "dcp has not read"
+        );
+        Dictionary<ulong, NameEffect> effects = new()
+        {
+            [NameKey.EveryStatement] = all.WithUsage("depends on the catalog"),
+        };
+        foreach (var (name, extension) in BuiltIns.PermanentFunctions)
+            effects[NameKey.From(name)] = BuiltIns.InferEffect(name, true, "", extension).WithUsage($"calls {name}");
+
+        return new SchemaEffects(effects, routesReads: true, customSettings);
+    }
+
+    /// <inheritdoc cref="BuiltIns.NeedsPrivilege"/>
+    internal bool NeedsPrivilege(string setting) => _builtIns.NeedsPrivilege(setting);
+
+    /// <inheritdoc cref="BuiltIns.IsPlaceholder"/>
+    internal bool IsPlaceholder(string setting) => _builtIns.IsPlaceholder(setting);
+
+    /// <summary>The database may reject a value today that it has accepted from the same user before.</summary>
+    internal bool IsCheckedPerSession(string setting) =>
+        SettingNames.ReferencesObject(setting) || NeedsPrivilege(setting);
+
+    /// <summary>The effect of a name; null if the database has no such function, or no such table with one.</summary>
+    internal NameEffect? Find(ulong key)
+    {
+        var loaded = _effects.TryGetValue(key, out var userDefined) ? userDefined : _builtIns.Find(key);
+        if (_changed is null || !_changed.TryGetValue(key, out var changed))
+            return loaded;
+
+        return loaded is null || ReferenceEquals(loaded, NameEffect.None)
+            ? changed
+            : (loaded.Reason is null ? changed : loaded) with
+            {
+                Effects = loaded.Effects | changed.Effects,
+                Traits = loaded.Traits | changed.Traits,
+                Settings = loaded.Settings,
+            };
+    }
+
+    /// <summary>The database has a function of its own with this key.</summary>
+    internal bool Defines(ulong key) => _effects.ContainsKey(key) || _changed?.ContainsKey(key) == true;
+
+    /// <summary>A name that <see cref="Find"/> does not know is no function, and not merely a new one.</summary>
+    internal bool IsKnownNonFunction(ulong key) => _nonFunctions is null || _nonFunctions.Contains(key);
+
+    /// <summary>
+    /// These names together with a change that the catalog does not have yet. One thread at a time.
+    /// </summary>
+    internal SchemaEffects With(SchemaChange change)
+    {
+        if (_graph is null || (change.Effects == StateEffects.None && !change.IsFunction))
+            return this;
+
+        SchemaEffects updated = new(this);
+        var traits = change.IsFunction ? HostDependentNames.Traits | SqlTraits.UsesSequence : SqlTraits.None;
+        NameEffect effect = new(change.Effects, traits, change.Effects == 0 ? null : "has just been changed");
+
+        foreach (var target in change.Targets)
+        {
+            _graph.Add(updated._changed!, target, effect);
+            if (target != NameKey.EveryStatement && change.Effects != StateEffects.None)
+                _graph.Add(updated._changed!, NameKey.WithUse(target, NameUse.Read), effect);
+        }
+
+        // Tables that use a harmless function are only affected if the function matters to standbys.
+        if (change.Effects != StateEffects.None || RoutesReads)
+            updated.HasReadEffects = updated.HasWriteEffects = true;
+
+        return updated;
+    }
+
+    private void UpdateFlags(ulong key)
+    {
+        HasReadEffects |= key == NameKey.EveryStatement || NameKey.GetUse(key) == NameUse.Read;
+        HasWriteEffects |= HasReadEffects || NameKey.GetUse(key) == NameUse.Write;
+    }
+}

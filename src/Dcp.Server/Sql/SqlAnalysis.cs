@@ -1,0 +1,80 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// Everything that dcp knows about a text. Sessions, prepared statements, reads and retries use this analysis, and do
+/// not search texts themselves. A text is harmless only if that is proven: whatever cannot be read is
+/// <see cref="StateEffects.Unknown"/>. The analysis of a harmless text needs no memory.
+/// </summary>
+/// <param name="Effects">The effects of the text's own statements.</param>
+/// <param name="IndirectEffects">The effects of the code that they may run: functions, triggers, views, DO
+/// blocks.</param>
+internal readonly record struct SqlAnalysis(
+    StateEffects Effects,
+    StateEffects IndirectEffects,
+    SqlTraits Traits,
+    SqlDetails? Details = null
+)
+{
+    /// <summary>The analysis of a text that is too long to be read.</summary>
+    internal static SqlAnalysis TooLong { get; } = CreateUnknown("is too long to analyze");
+
+    /// <summary>The analysis of a function call message.</summary>
+    internal static SqlAnalysis FunctionCall { get; } = CreateUnknown("calls a function by OID");
+
+    internal StateEffects AllEffects => Effects | IndirectEffects;
+
+    /// <summary>One everyday statement that leaves nothing in its session, and needs no feature of dcp.</summary>
+    internal bool IsPlain =>
+        (Traits & (SqlTraits.Ordinary | SqlTraits.SignalsBackend)) == SqlTraits.Ordinary && AllEffects == 0;
+
+    /// <summary>A plain statement that any standby can answer.</summary>
+    internal bool IsStandbyRead =>
+        IsPlain && (Traits & (SqlTraits.Query | SqlTraits.RequiresPrimary)) == SqlTraits.Query;
+
+    /// <summary>Settings may return to their defaults: RESET, DISCARD ALL, SET TO DEFAULT.</summary>
+    internal bool MayReset => Details is { MayReset: true };
+
+    /// <summary>The code that the text runs may do so, which no command tag shows.</summary>
+    internal bool CodeMayReset => (IndirectEffects & (StateEffects.Resets | StateEffects.AnySetting)) != 0;
+
+    internal ReadOnlySpan<SessionStep> Steps => Details is null ? default : Details.Steps;
+
+    /// <summary>Names of prepared statements in the text.</summary>
+    internal StatementReference[] StatementReferences => Details is null ? [] : Details.StatementReferences;
+
+    /// <summary>Even in a read-only transaction, a standby may give the text another result than the primary.</summary>
+    /// <param name="includeHostDependent">That includes answers about the host itself.</param>
+    internal bool NeedsPrimary(bool includeHostDependent) =>
+        HasAny(
+            SqlTraits.UsesAdvisoryLock
+                | SqlTraits.SignalsBackend
+                | (includeHostDependent ? SqlTraits.HostDependent : SqlTraits.None)
+        )
+        || (AllEffects & ~StateEffects.StandbySafe) != 0;
+
+    internal bool HasAny(SqlTraits traits) => (Traits & traits) != 0;
+
+    /// <summary>Reads a text.</summary>
+    /// <param name="sql">The body of a Query, or the part of a Parse's body after the name.</param>
+    /// <param name="schema">The functions, views and tables of the database.</param>
+    internal static SqlAnalysis Analyze(ReadOnlySpan<byte> sql, LexerRules rules, SchemaEffects schema)
+    {
+        if (
+            QuickScan.TryAnalyze(sql, rules, schema, out var analysis)
+            || schema.AnalysisCache.TryFind(sql, rules, out analysis)
+        )
+            return analysis;
+
+        analysis = SqlAnalyzer.Analyze(sql, rules, schema);
+        schema.AnalysisCache.Add(sql, rules, analysis);
+        return analysis;
+    }
+
+    private static SqlAnalysis CreateUnknown(string reason) =>
+        new(
+            StateEffects.Unknown,
+            StateEffects.None,
+            SqlTraits.RequiresPrimary | SqlTraits.UsesSequence,
+            new SqlDetails { StateCause = new StateCause(StoredFingerprint.Unknown, reason) }
+        );
+}

@@ -1,0 +1,32 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The details that only some texts have. Immutable once they are read. Any thread.</summary>
+internal sealed class SqlDetails
+{
+    /// <summary>The changes of settings and transactions in the text itself, in order.</summary>
+    internal SessionStep[] Steps { get; init; } = [];
+
+    /// <summary>The settings that the code behind the text may change.</summary>
+    internal string[] Settings { get; init; } = [];
+
+    internal StatementReference[] StatementReferences { get; init; } = [];
+
+    /// <summary>The name in a text that is a single DEALLOCATE of one statement; null for all others.</summary>
+    internal byte[]? DeallocatedName { get; init; }
+
+    /// <summary>The changes of the schema, other than those of temporary objects without effects.</summary>
+    internal SchemaChange[] SchemaChanges { get; init; } = [];
+
+    /// <summary>Keys of names that the text may call, and that the database did not have when it was asked.</summary>
+    internal ulong[] UnknownCalls { get; init; } = [];
+
+    /// <inheritdoc cref="SqlAnalysis.MayReset"/>
+    internal bool MayReset { get; init; }
+
+    /// <summary>The reason to probe a session after this text; null if it leaves nothing.</summary>
+    internal StateCause? StateCause { get; init; }
+}
+
+/// <summary>A statement that costs a probe or a reset, and the reason in words.</summary>
+/// <param name="Reason">The rest of a sentence about the statement: "calls f, which runs EXECUTE".</param>
+internal sealed record StateCause(StoredFingerprint Statement, string Reason);

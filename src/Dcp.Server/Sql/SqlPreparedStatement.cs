@@ -1,0 +1,114 @@
+using System.Text;
+using Dcp.Wire;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>A statement that was prepared by SQL (PREPARE).</summary>
+/// <param name="Scope">The session's settings at that time, as far as they affect its meaning.</param>
+/// <param name="PreparedAt">The <see cref="LogicalClock"/> at that time.</param>
+/// <param name="IsPortable">Preparing it again with these settings gives it the same meaning.</param>
+internal sealed record SqlPreparedStatement(
+    string Name,
+    string Sql,
+    KeyValuePair<string, string>[] Scope,
+    long PreparedAt,
+    bool IsPortable
+)
+{
+    /// <summary>
+    /// The reason why the last server could not prepare the statement again, such as a missing table.
+    /// </summary>
+    internal ErrorFields? Error { get; set; }
+
+    /// <param name="listedSql">The text from pg_prepared_statements, which is the whole query that contained the
+    /// PREPARE.</param>
+    /// <param name="unsure">The parts that the database may have read with other settings.</param>
+    internal static SqlPreparedStatement Create(
+        string name,
+        string listedSql,
+        KeyValuePair<string, string>[] scope,
+        ParseDependencies unsure = ParseDependencies.None
+    )
+    {
+        var sql = ExtractPrepare(listedSql, name) ?? QuoteName(listedSql, name);
+        var needs =
+            ParseDependencies.Names | ParseDependencyScan.Find(Encoding.UTF8.GetBytes(sql), LexerRules.Standard);
+        var isPortable = (needs & (ParseDependencies.Clock | unsure)) == 0;
+        return new(name, sql, scope, LogicalClock.Next(), isPortable);
+    }
+
+    /// <summary>The setting belongs to a <see cref="Scope"/>.</summary>
+    internal static bool IsScopeSetting(string setting) =>
+        SettingNames.AffectsScope(setting)
+        && !SettingNames.ReferencesObject(setting)
+        && !SettingNames.AreEqual(setting, SettingNames.Encoding);
+
+    /// <summary>This statement of a server can stand in for a client's.</summary>
+    internal bool CanServe(SqlPreparedStatement requested) =>
+        ReferenceEquals(this, requested)
+        || (
+            IsPortable
+            && PreparedAt >= requested.PreparedAt
+            && Name == requested.Name
+            && Sql == requested.Sql
+            && HasScope(requested.Scope)
+        );
+
+    /// <summary>The PREPARE for a name in a query with several statements, or null.</summary>
+    internal static string? ExtractPrepare(string sql, string name)
+    {
+        var bytes = Encoding.UTF8.GetBytes(sql);
+        SqlLexer lexer = new(bytes);
+        string? found = null;
+        var count = 0;
+        while (lexer.Read())
+        {
+            if (lexer.Kind == SqlTokenKind.Semicolon)
+                continue;
+            var start = lexer.TokenStart;
+            var isMatch = lexer.Is("prepare"u8) && lexer.Read() && lexer.IsName && TruncateName(lexer.Name) == name;
+            lexer.SkipStatement();
+            count++;
+            // If one query prepares a name twice, with a DEALLOCATE in between, the last PREPARE counts.
+            if (isMatch)
+                found = Encoding.UTF8.GetString(bytes.AsSpan(start..lexer.TokenStart)).Trim();
+        }
+
+        // A query with nothing else stays as it is, for pg_prepared_statements.
+        return found is not null && count == 1 ? sql : found;
+    }
+
+    internal bool HasScope(KeyValuePair<string, string>[] other)
+    {
+        foreach (var (name, value) in other)
+        {
+            if (!Array.Exists(Scope, setting => SettingNames.AreEqual(setting.Key, name) && setting.Value == value))
+                return false;
+        }
+
+        return Scope.Length == other.Length;
+    }
+
+    /// <summary>
+    /// Puts the name in quotes again if it needs them. CockroachDB rewrites a PREPARE without quotes, which could not
+    /// run again, or would prepare another name.
+    /// </summary>
+    private static string QuoteName(string text, string name)
+    {
+        var prefix = $"PREPARE {name}";
+        return
+            text.StartsWith(prefix, StringComparison.Ordinal)
+            && text.Length > prefix.Length
+            && text[prefix.Length] == ' '
+            ? $"PREPARE {Quote.Identifier(name)}{text[prefix.Length..]}"
+            : text;
+    }
+
+    /// <summary>Cuts a name to 63 bytes, as PostgreSQL does.</summary>
+    private static string TruncateName(string name)
+    {
+        while (Encoding.UTF8.GetByteCount(name) > 63)
+            name = name[..^(char.IsLowSurrogate(name[^1]) ? 2 : 1)];
+        return name;
+    }
+}

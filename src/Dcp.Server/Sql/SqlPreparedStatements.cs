@@ -1,0 +1,83 @@
+using System.Text;
+
+namespace Dcp.Server.Sql;
+
+/// <summary>
+/// The statements that a client has prepared by SQL (PREPARE), or that a server has. Immutable.
+/// </summary>
+internal sealed class SqlPreparedStatements
+{
+    internal static readonly SqlPreparedStatements Empty = new([]);
+
+    /// <summary>In the order of their names.</summary>
+    private readonly SqlPreparedStatement[] _statements;
+    private readonly Dictionary<string, SqlPreparedStatement> _byName;
+
+    private SqlPreparedStatements(SqlPreparedStatement[] statements) =>
+        (_statements, _byName) = (statements, statements.ToDictionary(text => text.Name));
+
+    internal int Count => _statements.Length;
+
+    internal IReadOnlyList<SqlPreparedStatement> All => _statements;
+
+    internal string? this[string name] => Find(name)?.Sql;
+
+    internal static SqlPreparedStatements From(IEnumerable<SqlPreparedStatement> statements) =>
+        statements.DistinctBy(text => text.Name).OrderBy(text => text.Name, StringComparer.Ordinal).ToArray()
+            is { Length: > 0 } all
+            ? new(all)
+            : Empty;
+
+    internal SqlPreparedStatement? Find(string name) => _byName.GetValueOrDefault(name);
+
+    /// <summary>The combined effects of the statements. Any thread.</summary>
+    internal StateEffects GetEffects(
+        LexerRules rules,
+        SchemaEffects schema,
+        Func<SqlAnalysis, StateEffects> selectEffects
+    )
+    {
+        if (Count == 0)
+            return StateEffects.None;
+
+        if (_cachedEffects is not { } cached || !ReferenceEquals(cached.Schema, schema) || cached.Rules != rules)
+        {
+            // They may have been prepared by other rules.
+            var all = StateEffects.None;
+            foreach (var text in _statements.Select(statement => statement.Sql))
+                all |= selectEffects(
+                    SqlAnalysis.Analyze(
+                        Encoding.UTF8.GetBytes(text),
+                        text.Contains("\\'", StringComparison.Ordinal) ? rules | LexerRules.Uncertain : rules,
+                        schema
+                    )
+                );
+
+            _cachedEffects = cached = new CachedEffects(schema, rules, all);
+        }
+
+        return cached.Effects;
+    }
+
+    private CachedEffects? _cachedEffects;
+
+    private sealed record CachedEffects(SchemaEffects Schema, LexerRules Rules, StateEffects Effects);
+
+    /// <summary>A server with these statements has those of a client, and no others.</summary>
+    internal bool CanServe(SqlPreparedStatements requested)
+    {
+        for (var i = 0; i < _statements.Length && Count == requested.Count; i++)
+        {
+            if (!_statements[i].CanServe(requested._statements[i]))
+                return false;
+        }
+
+        return Count == requested.Count;
+    }
+
+    /// <summary>The names of the statements that do not serve one of <paramref name="requested"/>.</summary>
+    internal IEnumerable<string> FindObsolete(SqlPreparedStatements requested) =>
+        from text in _statements
+        where requested.Find(text.Name) is not { } match || !text.CanServe(match)
+        select text.Name;
+}

@@ -1,0 +1,68 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The traits of a text other than the state that it leaves.</summary>
+[Flags]
+internal enum SqlTraits : ushort
+{
+    None = 0,
+
+    /// <summary>
+    /// At most one statement, of an everyday kind: it reads or writes rows, or controls a transaction.
+    /// </summary>
+    Ordinary = 1 << 0,
+
+    /// <summary>One statement that reads or writes rows. It cannot begin or end a transaction.</summary>
+    Dml = 1 << 1,
+
+    /// <summary>One statement that begins like a read.</summary>
+    Query = 1 << 2,
+
+    /// <summary>A standby must not run it: it may write, lock rows or ask about its host. Only with reads.</summary>
+    RequiresPrimary = 1 << 3,
+
+    /// <summary>The text may take a number from a sequence.</summary>
+    UsesSequence = 1 << 4,
+
+    /// <summary>The text uses an advisory lock of any kind.</summary>
+    UsesAdvisoryLock = 1 << 5,
+
+    /// <summary>The text may wait for an advisory lock.</summary>
+    WaitsForLock = 1 << 6,
+
+    /// <summary>The text cancels or ends a process by its id.</summary>
+    SignalsBackend = 1 << 7,
+
+    /// <summary>The text may deallocate prepared statements.</summary>
+    DeallocatesStatements = 1 << 8,
+
+    /// <summary>The text may change the schema.</summary>
+    ChangesSchema = 1 << 9,
+
+    /// <summary>Its <see cref="SqlDetails.Steps"/> are all that it does, so dcp may answer it itself.</summary>
+    LocallyAnswerable = 1 << 10,
+
+    /// <summary>One CALL or DO outside of which no transaction block can stay open.</summary>
+    CallsRoutine = 1 << 11,
+
+    /// <summary>
+    /// A standby would answer about itself, or reject what a read-only transaction may do. Only with reads.
+    /// </summary>
+    HostDependent = 1 << 12,
+
+    /// <summary>The text may run code that contains a writing statement, also through a view or a policy.</summary>
+    CodeWrites = 1 << 13,
+
+    /// <summary>The text may run code that changes a setting only until the end of the transaction.</summary>
+    CodeSetsLocally = 1 << 14,
+
+    /// <summary>The traits that a caller gets from the functions that it calls.</summary>
+    Inherited =
+        RequiresPrimary
+        | HostDependent
+        | UsesSequence
+        | UsesAdvisoryLock
+        | WaitsForLock
+        | ChangesSchema
+        | CodeWrites
+        | CodeSetsLocally,
+}

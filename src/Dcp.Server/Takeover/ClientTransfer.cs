@@ -1,0 +1,161 @@
+using System.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Server.Sql;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>A client on its way between processes.</summary>
+/// <param name="Input">Data from the client that was not read yet.</param>
+/// <param name="Server">The client's server, or null.</param>
+internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, ServerTransfer? Server)
+{
+    /// <summary>Describes a client. On its reactor, while its connection is being handed over.</summary>
+    internal static ClientTransferState Capture(ClientSession session)
+    {
+        var host = session.Host;
+        var clientStatements = session.Statements?.ClientStatements;
+        return new ClientTransferState
+        {
+            Address = session.Connection.RemoteEndPoint as IPEndPoint,
+            CertificateName = session.Identity.CertificateName,
+            Principal = session.Identity.Principal,
+            Database = session.DatabaseName,
+            User = session.UserName,
+            StartupParameters = session.StartupDefaults?.Values.Items.ToArray() ?? session.Identity.StartupParameters,
+            Parameters = session.Parameters,
+            OverrideNames = [.. session.Parameters.Names.Where(name => session.Overrides[name] is not null)],
+            CustomSettings = [.. session.Pool!.Database.Schema.CustomSettings.GetNames(session.DefinedCustomSettings)],
+            LoginParameters = session.LoginValues.Overrides.WithAll(session.LoginValues.Reported),
+            SqlPrepared = session.SqlPrepared.All,
+            CancelKey = session.CancelKey.Value,
+            CancelTail = session.CancelKey.Tail,
+            Age = session.Reactor.Elapsed(session.ConnectedAt, session.Reactor.Now),
+            Secret = host.Registry.Config.Secrets.Find(session.UserName) is null
+                ? session.Pool!.Database.FindCachedSecret(session.UserName)?.Text
+                : null,
+            Keys = session.Identity.Keys,
+            Statements = clientStatements is null
+                ? []
+                :
+                [
+                    .. clientStatements.All.Select(clientStatement =>
+                        (clientStatement.Name, clientStatement.Statement.Body, clientStatement.Statement.Scope)
+                    ),
+                ],
+            UnnamedStatement = clientStatements is { HasUnnamedBody: true } ? clientStatements.Unnamed.ToArray() : null,
+        };
+    }
+
+    internal void Write(TransferWriter writer)
+    {
+        writer.WriteText(Client.Database);
+        writer.WriteText(Client.User);
+        writer.WritePairs(Client.StartupParameters);
+        writer.WritePairs(Client.Parameters.Items.ToArray());
+        writer.WritePairs(Client.LoginParameters.Items.ToArray());
+        writer.WritePairs([.. Client.SqlPrepared.Select(text => KeyValuePair.Create(text.Name, text.Sql))]);
+        writer.WriteNumber((long)Client.CancelKey);
+        writer.WriteBytes(Client.CancelTail);
+        writer.WriteNumber(Client.Age.Ticks);
+        writer.WriteText(Client.Secret);
+        writer.WriteBytes(Client.Keys is null ? [] : Client.Keys.ClientKey);
+        writer.WriteBytes(Client.Keys is null ? [] : Client.Keys.ServerKey);
+        writer.WriteNumber(Client.Statements.Count);
+        foreach (var (name, body, scope) in Client.Statements)
+        {
+            writer.WriteBytes(name);
+            writer.WriteBytes(body);
+            writer.WriteText(scope);
+        }
+
+        writer.WriteNumber(Client.UnnamedStatement is null ? 0 : 1);
+        if (Client.UnnamedStatement is not null)
+            writer.WriteBytes(Client.UnnamedStatement);
+        writer.WriteBytes(Input);
+        writer.WriteNumber(Server is null ? 0 : 1);
+        Server?.Write(writer);
+    }
+
+    /// <summary>
+    /// Writes fields that were added to the description later, at the end of the message: an older process does not
+    /// read that far.
+    /// </summary>
+    internal static void WriteExtensions(TransferWriter writer, ClientTransferState client)
+    {
+        writer.WriteText(client.Address?.ToString());
+        writer.WriteText(client.CertificateName);
+        writer.WriteText(client.Principal);
+        writer.WriteText(string.Join('\0', client.OverrideNames ?? []));
+        writer.WriteText(string.Join('\0', client.CustomSettings));
+        foreach (var text in client.SqlPrepared)
+            writer.WritePairs(text.Scope);
+    }
+
+    internal static ClientTransferState ReadExtensions(ref TransferReader reader, ClientTransferState client)
+    {
+        client = client with
+        {
+            Address =
+                !reader.IsAtEnd && IPEndPoint.TryParse(reader.ReadOptionalText() ?? "", out var address)
+                    ? address
+                    : null,
+            CertificateName = reader.IsAtEnd ? null : reader.ReadOptionalText(),
+            Principal = reader.IsAtEnd ? null : reader.ReadOptionalText(),
+            OverrideNames = reader.IsAtEnd ? null : reader.ReadText().Split('\0'),
+            CustomSettings = reader.IsAtEnd ? [] : reader.ReadText().Split('\0'),
+        };
+
+        // An older process prepared each statement again with the client's present settings.
+        List<SqlPreparedStatement> prepared = [];
+        foreach (var text in client.SqlPrepared)
+        {
+            var scope = reader.IsAtEnd
+                ? client.Parameters.Where(SqlPreparedStatement.IsScopeSetting).Items.ToArray()
+                : [.. reader.ReadPairs()];
+            prepared.Add(text with { Scope = scope, IsPortable = true });
+        }
+
+        return client with
+        {
+            SqlPrepared = prepared,
+        };
+    }
+
+    internal static ClientTransfer Read(ref TransferReader reader)
+    {
+        ClientTransferState client = new()
+        {
+            Database = reader.ReadText(),
+            User = reader.ReadText(),
+            StartupParameters = reader.ReadPairs(),
+            Parameters = ParameterValues.From(reader.ReadPairs()),
+            LoginParameters = ParameterValues.From(reader.ReadPairs()),
+            SqlPrepared = [.. reader.ReadPairs().Select(pair => SqlPreparedStatement.Create(pair.Key, pair.Value, []))],
+            CancelKey = (ulong)reader.ReadNumber(),
+            CancelTail = reader.ReadBytes().ToArray(),
+            Age = TimeSpan.FromTicks(reader.ReadNumber()),
+            Secret = reader.ReadOptionalText(),
+            Keys = ReadKeys(reader.ReadBytes(), reader.ReadBytes()),
+            Statements = ReadStatements(ref reader),
+            UnnamedStatement = reader.ReadNumber() == 0 ? null : reader.ReadBytes().ToArray(),
+        };
+        return new ClientTransfer(
+            client,
+            reader.ReadBytes().ToArray(),
+            reader.ReadNumber() == 0 ? null : ServerTransfer.Read(ref reader)
+        );
+    }
+
+    private static ScramKeys? ReadKeys(ReadOnlySpan<byte> client, ReadOnlySpan<byte> server) =>
+        client.Length == ScramKeys.Length && server.Length == ScramKeys.Length ? new ScramKeys(client, server) : null;
+
+    private static List<(byte[] Name, byte[] Body, string? Scope)> ReadStatements(ref TransferReader reader)
+    {
+        List<(byte[], byte[], string?)> statements = [];
+        for (var left = reader.ReadCount(); left > 0; left--)
+            statements.Add((reader.ReadBytes().ToArray(), reader.ReadBytes().ToArray(), reader.ReadOptionalText()));
+        return statements;
+    }
+}

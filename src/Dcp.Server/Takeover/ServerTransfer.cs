@@ -1,0 +1,117 @@
+using System.Net;
+using System.Net.Sockets;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>
+/// A server on its way between processes, with everything that the next one needs to use it for clients.
+/// </summary>
+/// <param name="HadStatements">The server has prepared statements, whose names mean nothing to the next
+/// process.</param>
+internal sealed record ServerTransfer(
+    string Database,
+    string User,
+    Target Target,
+    EndPoint EndPoint,
+    IReadOnlyList<KeyValuePair<string, string>> Welcome,
+    ParameterValues Parameters,
+    int ProcessId,
+    byte[] CancelKey,
+    TimeSpan Age,
+    bool HadStatements,
+    byte[] Input
+)
+{
+    /// <summary>Describes a server. On its reactor, while its connection is being handed over.</summary>
+    internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
+        new(
+            server.Pool.Database.Name,
+            server.Pool.User.Name,
+            server.Target!,
+            server.EndPoint!,
+            server.LoginParameters,
+            server.Parameters,
+            server.ProcessId,
+            server.CancelKey.ToArray(),
+            server.Reactor.Elapsed(server.ConnectedAt, server.Reactor.Now),
+            server.Statements.Count > 0 || server.SqlPrepared.Count > 0,
+            input.ToArray()
+        );
+
+    internal void Write(TransferWriter writer)
+    {
+        writer.WriteText(Database);
+        writer.WriteText(User);
+        writer.WriteText(Target.Host);
+        writer.WriteNumber(Target.Port);
+        var address = EndPoint.Serialize();
+        writer.WriteNumber((int)address.Family);
+        writer.WriteBytes(address.Buffer.Span[..address.Size]);
+        writer.WritePairs(Welcome);
+        writer.WritePairs(Parameters.Items.ToArray());
+        writer.WriteNumber(ProcessId);
+        writer.WriteBytes(CancelKey);
+        writer.WriteNumber(Age.Ticks);
+        writer.WriteNumber(HadStatements ? 1 : 0);
+        writer.WriteBytes(Input);
+    }
+
+    internal static ServerTransfer Read(ref TransferReader reader) =>
+        new(
+            reader.ReadText(),
+            reader.ReadText(),
+            new Target(reader.ReadText(), (int)reader.ReadNumber()),
+            ReadEndPoint((AddressFamily)reader.ReadNumber(), reader.ReadBytes()),
+            reader.ReadPairs(),
+            ParameterValues.From(reader.ReadPairs()),
+            (int)reader.ReadNumber(),
+            reader.ReadBytes().ToArray(),
+            TimeSpan.FromTicks(reader.ReadNumber()),
+            reader.ReadNumber() != 0,
+            reader.ReadBytes().ToArray()
+        );
+
+    /// <summary>
+    /// Adds the server to <paramref name="pool"/>, and returns it. If the pool's database does not have this target any
+    /// more, a client keeps its server, as after a reload. A free one is closed, and the result is null. On the
+    /// connection's reactor.
+    /// </summary>
+    /// <param name="pool">Null: the database is not configured any more.</param>
+    internal ServerConnection? Restore(Pool? pool, Connection connection, bool isIdle)
+    {
+        var targetState = pool?.Set.GetTargets(pool.Database).AcquireExisting(Target, EndPoint);
+        if (pool is null || (targetState is null && isIdle))
+        {
+            Dcp.Wire.FrontendMessages.WriteTerminate(connection);
+            connection.Close();
+            return null;
+        }
+
+        ServerConnection server = new(pool, connection.Reactor);
+        server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection));
+        server.OnLoggedIn(Welcome, ProcessId, CancelKey);
+        if (!LoginSettings.MayExist(server))
+            server.OnAccepted();
+        server.OnTakenOver(Age, Parameters);
+        if (isIdle)
+            server.SequenceOwnerId = ServerConnection.SeveralClients;
+        server.TargetState = targetState;
+        if (targetState is null)
+            server.CloseReason = "host removed from the configuration";
+        pool.Adopt(server);
+        return server;
+    }
+
+    private static EndPoint ReadEndPoint(AddressFamily family, ReadOnlySpan<byte> bytes)
+    {
+        SocketAddress address = new(family, bytes.Length);
+        bytes.CopyTo(address.Buffer.Span);
+        EndPoint kind =
+            family == AddressFamily.Unix ? new UnixDomainSocketEndPoint("\0") : new IPEndPoint(IPAddress.Any, 0);
+        return kind.Create(address);
+    }
+}

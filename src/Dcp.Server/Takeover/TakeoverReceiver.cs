@@ -1,0 +1,311 @@
+using System.Net.Sockets;
+using Dcp.Net;
+using Dcp.Net.Tls;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>
+/// The new process's side of a takeover. It gets the old process's listening sockets before it opens its own, and the
+/// clients and servers when it is ready (<see cref="Begin"/>). A thread of its own reads, and connections are
+/// distributed over the reactors in turn.
+/// </summary>
+internal sealed class TakeoverReceiver : ITakeoverReceiver
+{
+    private const string UnknownCommand = "invalid command";
+
+    /// <summary>The new process accepts connections with TLS, together with the state of the encryption.</summary>
+    private static readonly byte[] s_supportsTls = [1];
+
+    private const string DeallocateAllSql = "DEALLOCATE ALL";
+    private static readonly TimeSpan s_deallocateTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly TransferLink _link;
+    private SessionHost? _host;
+    private Action? _startAccepting;
+    private RoundRobinIndex _reactorRotation;
+    private int _clientCount;
+    private int _serverCount;
+
+    private TakeoverReceiver(TransferLink link) => _link = link;
+
+    /// <inheritdoc/>
+    public int? ProcessId { get; private set; }
+
+    /// <inheritdoc/>
+    public List<(string Name, int Descriptor)> Listeners { get; } = [];
+
+    /// <inheritdoc/>
+    public HashSet<string> ActivatedSockets { get; } = [];
+
+    private PoolerLog Log => _host!.Log;
+
+    /// <summary>Asks the process behind the console's Unix socket for a takeover; null if there is none.</summary>
+    /// <exception cref="IOException">The takeover is not possible. The message has the reason.</exception>
+    internal static async Task<ITakeoverReceiver?> RequestAsync(PoolerSettings settings)
+    {
+        if (await OldProcessConsole.OpenAsync(settings) is not { } console)
+            return null;
+        if (RequestFromDcp(console) is { } receiver)
+            return receiver;
+        return await OldProcessConsole.OpenAsync(settings) is { } peer
+            ? await PgBouncerTakeover.BeginAsync(settings, peer)
+            : null;
+    }
+
+    /// <summary>Null if the process is not dcp, and does not know the command.</summary>
+    private static TakeoverReceiver? RequestFromDcp(OldProcessConsole console)
+    {
+        TakeoverReceiver? receiver = null;
+        var isOffered = false;
+        try
+        {
+            receiver = new TakeoverReceiver(console.BeginTakeover());
+            isOffered = receiver.ReadOffer();
+            return isOffered ? receiver : null;
+        }
+        catch (SocketException exception)
+        {
+            throw new IOException($"takeover: {exception.Message}");
+        }
+        catch (InvalidDataException exception)
+        {
+            throw new IOException(exception.Message);
+        }
+        finally
+        {
+            if (!isOffered)
+                receiver?._link.Dispose();
+        }
+    }
+
+    /// <summary>
+    /// Receives clients until the old process has none left. That process then does not remove files that now belong to
+    /// this one.
+    /// </summary>
+    /// <inheritdoc/>
+    public void Begin(SessionHost host, Action startAccepting, Action onOldProcessExited)
+    {
+        _host = host;
+        _startAccepting = startAccepting;
+        host.CancelInOldProcess = ForwardCancel;
+        _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTls : []);
+        new Thread(AdoptAll) { Name = "dcp-arrival", IsBackground = true }.Start();
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _link.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>False if the other process is not dcp, and does not know the command.</summary>
+    private bool ReadOffer()
+    {
+        while (_link.Receive() is { } message)
+        {
+            TransferReader reader = new(message.Body);
+            switch (message.Kind)
+            {
+                case TransferKind.Hello:
+                    if (reader.ReadNumber() != TakeoverSender.Version)
+                        throw new IOException(
+                            "the running process is a different version with an incompatible "
+                                + "handover format: stop it with SHUTDOWN WAIT_FOR_CLIENTS instead"
+                        );
+                    ProcessId = (int)reader.ReadNumber();
+                    break;
+                case TransferKind.Listener:
+                    Listeners.Add((reader.ReadText(), _link.NextDescriptor()));
+                    break;
+                case TransferKind.ActivatedSocket:
+                    ActivatedSockets.Add(reader.ReadText());
+                    break;
+                case TransferKind.Ready:
+                    return true;
+                case TransferKind.Error
+                    when GetErrorMessage(message.Body).StartsWith(UnknownCommand, StringComparison.Ordinal):
+                    // Reads the end of the response too: to close before that would reset the connection.
+                    _ = _link.Receive();
+                    return false;
+                case TransferKind.Error:
+                    throw new IOException(
+                        $"the running process rejected the takeover: {GetErrorMessage(message.Body)}"
+                    );
+            }
+        }
+
+        throw new IOException("the running process exited during the takeover");
+    }
+
+    private static string GetErrorMessage(byte[] error) =>
+        Dcp.Wire.ErrorFields.TryParse(error, out var fields) && fields is not null
+            ? fields.Message
+            : "malformed error response";
+
+    private void AdoptAll()
+    {
+        try
+        {
+            while (_link.Receive() is { } message)
+            {
+                if (message.Kind == TransferKind.Server)
+                    AdoptServer(message.Body);
+                else if (message.Kind == TransferKind.Client)
+                    AdoptClient(message.Body);
+                else if (message.Kind == TransferKind.StoppedAccepting)
+                    StartAccepting();
+                else if (message.Kind == TransferKind.Cancel)
+                    HandleCancel(message.Body);
+            }
+        }
+        catch (Exception exception) when (exception is SocketException or InvalidDataException)
+        {
+            Log.Error($"takeover: {exception.Message}");
+        }
+        catch (Exception exception)
+        {
+            Log.InternalError(exception, "takeover");
+        }
+
+        // The other process is gone. After an error here it is not, and keeps the clients that it still has.
+        _link.Shutdown();
+        StartAccepting();
+        _host!.CancelInOldProcess = null;
+        Log.Note(
+            $"takeover is complete: {Plural.Format(_clientCount, "client")}, {Plural.Format(_serverCount, "server")}"
+        );
+    }
+
+    private void StartAccepting()
+    {
+        _startAccepting?.Invoke();
+        _startAccepting = null;
+    }
+
+    private Reactor NextReactor() => _host!.Reactors[_reactorRotation.Next(_host.Reactors.Count)];
+
+    private void AdoptServer(byte[] body)
+    {
+        TransferReader reader = new(body);
+        var transfer = ServerTransfer.Read(ref reader);
+        MovedConnection moved = new(_link.NextDescriptor(), transfer.Input, MovedConnection.ReadTls(ref reader));
+        _serverCount++;
+        var reactor = NextReactor();
+        reactor.Post(() =>
+            moved.Attach(reactor, connection => _ = Log.WatchAsync(AddServerAsync(transfer, connection), "takeover"))
+        );
+    }
+
+    private async Task AddServerAsync(ServerTransfer transfer, Connection connection)
+    {
+        if (transfer.Restore(FindPool(transfer), connection, isIdle: true) is not { } server)
+            return;
+        // At best, the other process knows which statements its clients have left there.
+        var error = transfer.HadStatements
+            ? await ServerQuery.RunAsync(server, DeallocateAllSql, s_deallocateTimeout)
+            : null;
+        error ??= await ServerReset.RunAsync(server);
+
+        // The reset has removed the settings of a login trigger, which only a new login makes again.
+        var hasTrigger = error is null && await LoginSettings.HasTriggerAsync(server, s_deallocateTimeout);
+        if (error is not null || hasTrigger || !await LoginSettings.LoadAsync(server, s_deallocateTimeout))
+        {
+            server.Pool.Discard(
+                server,
+                $"could not be reset: {error?.Message ?? (hasTrigger ? "login trigger" : "connect_query failed")}"
+            );
+            return;
+        }
+
+        server.OnAccepted();
+        server.Pool.Return(server);
+    }
+
+    private Pool? FindPool(ServerTransfer transfer) =>
+        _host!.Registry.Find(transfer.Database) is { } database
+            ? _host.Pools.GetOrCreate(database, _host.Registry.GetAccount(transfer.User))
+            : null;
+
+    private void AdoptClient(byte[] body)
+    {
+        TransferReader reader = new(body);
+        var transfer = ClientTransfer.Read(ref reader);
+        MovedConnection client = new(_link.NextDescriptor(), transfer.Input, MovedConnection.ReadTls(ref reader));
+        var serverTls = MovedConnection.ReadTls(ref reader);
+        var server = transfer.Server is { Input: var input }
+            ? new MovedConnection(_link.NextDescriptor(), input, serverTls)
+            : null;
+        transfer = transfer with { Client = ClientTransfer.ReadExtensions(ref reader, transfer.Client) };
+        _clientCount++;
+        var reactor = NextReactor();
+        reactor.Post(() =>
+            client.Attach(reactor, connection =>
+                transfer.Client.Restore(_host!, connection, server?.Descriptor, session =>
+                    RestoreServer(session.Pool!, transfer.Server!, reactor, server!)
+                )
+            )
+        );
+    }
+
+    private static ServerConnection? RestoreServer(
+        Pool pool,
+        ServerTransfer transfer,
+        Reactor reactor,
+        MovedConnection moved
+    )
+    {
+        ServerConnection? server = null;
+        moved.Attach(reactor, connection => server = transfer.Restore(pool, connection, isIdle: false));
+        return server;
+    }
+
+    private void HandleCancel(byte[] body)
+    {
+        TransferReader reader = new(body);
+        HandleCancel((int)reader.ReadNumber(), reader.ReadBytes().ToArray(), 0);
+    }
+
+    /// <summary>
+    /// Handles a cancel request whose client the other process does not have. The client may have arrived before this
+    /// message, and is only known once its reactor has accepted it. So each reactor is asked in turn, so that no two
+    /// cancel. If none has the client, it may already have moved on to the next process.
+    /// </summary>
+    private void HandleCancel(int processId, byte[] secret, int next)
+    {
+        var host = _host!;
+        if (next == host.Reactors.Count)
+        {
+            host.TakeoverSender?.ForwardCancel(processId, secret);
+            return;
+        }
+
+        host.Reactors[next]
+            .Post(() =>
+            {
+                if (host.CancelKeys.Find(processId, secret) is { } target)
+                    _ = Log.WatchAsync(CancelRequest.CancelAsync(host, target), target.LogName);
+                else
+                    HandleCancel(processId, secret, next + 1);
+            });
+    }
+
+    private bool ForwardCancel(int processId, byte[] secret)
+    {
+        TransferWriter body = new();
+        body.WriteNumber(processId);
+        body.WriteBytes(secret);
+        try
+        {
+            _link.Send(TransferKind.Cancel, body.Written);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+}

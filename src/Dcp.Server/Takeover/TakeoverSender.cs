@@ -1,0 +1,350 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>
+/// The old process's side of a takeover. The new process first gets the listening sockets, while nothing changes here.
+/// When it is ready, it gets the free servers, and each client as soon as no data is in transit: idle and waiting
+/// clients at once, others after their transaction. Clients that cannot move stay until they disconnect (TLS 1.2,
+/// replication, session state that keeps the server). Two threads of its own transfer the data.
+/// </summary>
+internal sealed class TakeoverSender : ITakeoverSender, IDisposable
+{
+    /// <summary>The version of the descriptions of servers and clients. The new process cannot read others.</summary>
+    internal const int Version = 3;
+
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_slowPollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_fastPollPeriod = TimeSpan.FromSeconds(2);
+
+    private readonly SessionHost _host;
+    private readonly TransferLink _link;
+    private readonly Action<Action> _onBegin;
+    private readonly Action _onAborted;
+    private readonly BlockingCollection<OutgoingMessage> _outbox = [];
+    private readonly TaskCompletionSource _allSent = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _startedAt;
+    private int _clientCount;
+    private int _serverCount;
+    private volatile bool _isAborted;
+
+    /// <param name="channel">The descriptor of the console's connection, which now becomes the channel.</param>
+    /// <param name="onBegin">Called when the new process is ready. From then on, no client may be accepted here. Once
+    /// that is so, the given action has to be called on the first reactor. On a thread of the takeover.</param>
+    /// <param name="onAborted">Called if the new process has ended before it was ready. Nothing has changed here. On a
+    /// thread of the takeover.</param>
+    internal TakeoverSender(SessionHost host, int channel, Action<Action> onBegin, Action onAborted)
+    {
+        _host = host;
+        _link = new TransferLink(new DescriptorChannel(channel));
+        _onBegin = onBegin;
+        _onAborted = onAborted;
+    }
+
+    private PoolerLog Log => _host.Log;
+
+    /// <summary>Offers the listening sockets, and waits for the new process on a thread of its own.</summary>
+    /// <param name="activated">The names of sockets that the service manager has opened.</param>
+    internal void Start(IReadOnlyList<(string Name, int Descriptor)> listeners, IReadOnlyList<string> activated) =>
+        new Thread(() => ReceiveLoop(listeners, activated)) { Name = "dcp-departure", IsBackground = true }.Start();
+
+    /// <inheritdoc/>
+    public async Task TransferAsync(ClientSession session)
+    {
+        session.ServerPool.AbandonWait(session.Waiter);
+        (MovedConnection MovedConnection, ServerTransfer Transfer)? leased = null;
+        if (session.Lease.DetachForTransfer() is { } server)
+        {
+            leased = await DetachServerAsync(server);
+            if (leased is null)
+            {
+                session.Fail(Dcp.Wire.SqlState.ConnectionFailure, ServerConnection.CrashedMessage);
+                return;
+            }
+        }
+
+        var client = ClientTransfer.Capture(session);
+        var moved = await MovedConnection.DetachAsync(session.Connection);
+        if (moved.Descriptor < 0)
+        {
+            if (leased is { } lost)
+                DescriptorChannel.Close(lost.MovedConnection.Descriptor);
+            session.Finish("client connection lost");
+            return;
+        }
+
+        TransferWriter body = new();
+        new ClientTransfer(client, moved.Input, leased?.Transfer).Write(body);
+        MovedConnection.WriteTls(body, moved.Tls, leased?.MovedConnection.Tls);
+        ClientTransfer.WriteExtensions(body, client);
+        Enqueue(
+            new OutgoingMessage(
+                TransferKind.Client,
+                body,
+                leased is { } leasedServer
+                    ? [moved.Descriptor, leasedServer.MovedConnection.Descriptor]
+                    : [moved.Descriptor]
+            )
+        );
+        Interlocked.Increment(ref _clientCount);
+        session.Finish("taken over by another process");
+    }
+
+    /// <inheritdoc/>
+    public void ForwardCancel(int processId, byte[] secret)
+    {
+        TransferWriter body = new();
+        body.WriteNumber(processId);
+        body.WriteBytes(secret);
+        Enqueue(new OutgoingMessage(TransferKind.Cancel, body, []));
+    }
+
+    /// <summary>Waits until the new process has received everything, then closes the channel. Only once.</summary>
+    internal async Task FinishAsync()
+    {
+        _outbox.CompleteAdding();
+        if (_startedAt != 0)
+            await _allSent.Task;
+        Log.Note($"handed over {Plural.Format(_clientCount, "client")} and {Plural.Format(_serverCount, "server")}");
+        _link.Shutdown();
+    }
+
+    public void Dispose()
+    {
+        _link.Dispose();
+        _outbox.Dispose();
+    }
+
+    private void ReceiveLoop(IReadOnlyList<(string Name, int Descriptor)> listeners, IReadOnlyList<string> activated)
+    {
+        try
+        {
+            OfferListeners(listeners, activated);
+            while (_link.Receive() is { } message)
+            {
+                if (message.Kind == TransferKind.Go && _startedAt == 0)
+                    Begin(supportsTls: message.Body.Length > 0);
+                else if (message.Kind == TransferKind.Cancel)
+                    Cancel(message.Body);
+            }
+        }
+        catch (Exception exception) when (exception is SocketException or InvalidDataException)
+        {
+            Log.Warn($"takeover: {exception.Message}");
+        }
+        catch (Exception exception)
+        {
+            Log.InternalError(exception, "takeover");
+        }
+
+        if (_startedAt != 0)
+        {
+            Abort();
+            return;
+        }
+
+        Log.Note("the process that requested the takeover has disconnected; nothing has changed");
+        _onAborted();
+    }
+
+    private void OfferListeners(IReadOnlyList<(string Name, int Descriptor)> listeners, IReadOnlyList<string> activated)
+    {
+        TransferWriter hello = new();
+        hello.WriteNumber(Version);
+        hello.WriteNumber(Environment.ProcessId);
+        _link.Send(TransferKind.Hello, hello.Written);
+        foreach (var (name, descriptor) in listeners)
+        {
+            TransferWriter body = new();
+            body.WriteText(name);
+            _link.Send(TransferKind.Listener, body.Written, descriptor);
+        }
+
+        foreach (var name in activated)
+        {
+            TransferWriter body = new();
+            body.WriteText(name);
+            _link.Send(TransferKind.ActivatedSocket, body.Written);
+        }
+
+        _link.Send(TransferKind.Ready, []);
+    }
+
+    private void Begin(bool supportsTls)
+    {
+        Log.Note("another process is taking over");
+        _startedAt = _host.Reactors[0].Clock.GetTimestamp();
+        new Thread(SendLoop) { Name = "dcp-departure-send", IsBackground = true }.Start();
+        _host.Pools.CanTransferTls = supportsTls;
+        _host.Pools.IsHandingOver = true;
+        _onBegin(OnStoppedAccepting);
+    }
+
+    /// <summary>
+    /// Reports that no new client will arrive here. The new process accepts clients before it has received the existing
+    /// ones, so that new clients need not wait.
+    /// </summary>
+    private void OnStoppedAccepting()
+    {
+        Enqueue(new OutgoingMessage(TransferKind.StoppedAccepting, new TransferWriter(), []));
+        foreach (var pool in _host.Pools.All)
+            TransferIdleServers(pool);
+        _host.TakeoverSender = this;
+        // Either this thread sees the break, or Break removes the takeover after this.
+        Interlocked.MemoryBarrier();
+        if (_isAborted)
+            _host.TakeoverSender = null;
+        Poll();
+    }
+
+    /// <summary>Wakes the clients that can move now. Soon, only those that stay for a long time are left.</summary>
+    private void Poll()
+    {
+        if (_isAborted || _outbox.IsAddingCompleted)
+            return;
+        _host.WakeTransferableSessions();
+        foreach (var pool in _host.Pools.All)
+        {
+            // The clients that are still here need the servers.
+            if (pool.ClientCount == 0)
+                TransferIdleServers(pool);
+        }
+
+        var reactor = _host.Reactors[0];
+        reactor.Schedule(
+            reactor.Elapsed(_startedAt, reactor.Now) < s_fastPollPeriod ? s_pollInterval : s_slowPollInterval,
+            Poll
+        );
+    }
+
+    private void TransferIdleServers(Pool pool)
+    {
+        // The new process opens its own servers on standbys when it knows which of them it may use.
+        if (pool.Database.Parent is not null)
+        {
+            pool.CloseAll("another process is taking over");
+            return;
+        }
+
+        foreach (var server in pool.RemoveAllIdle())
+            server.Reactor.Post(() => _ = Log.WatchAsync(TransferServerAsync(server), server.LogName));
+    }
+
+    private async Task TransferServerAsync(ServerConnection server)
+    {
+        // The other process would take the server for clean.
+        if (
+            server is { DirtyState: not DirtyState.None, IsUsable: true }
+            && await ServerReset.RunAsync(server) is { } error
+        )
+        {
+            server.Pool.Discard(server, $"session could not be reset: {error.Message}");
+            return;
+        }
+
+        if (!server.IsReadyForTransfer)
+        {
+            server.Pool.Return(server);
+            return;
+        }
+
+        if (await DetachServerAsync(server) is not { } left)
+            return;
+        TransferWriter body = new();
+        left.Transfer.Write(body);
+        MovedConnection.WriteTls(body, left.MovedConnection.Tls);
+        Enqueue(new OutgoingMessage(TransferKind.Server, body, [left.MovedConnection.Descriptor]));
+        Interlocked.Increment(ref _serverCount);
+    }
+
+    /// <summary>Removes a server from its pool and from the process; null if it was lost meanwhile.</summary>
+    private static async Task<(MovedConnection MovedConnection, ServerTransfer Transfer)?> DetachServerAsync(
+        ServerConnection server
+    )
+    {
+        var moved = await MovedConnection.DetachAsync(server.Connection!);
+        var transfer = ServerTransfer.Capture(server, moved.Input);
+        if (moved.Descriptor >= 0)
+            server.Pool.OnTransferred(server);
+        else
+            server.Pool.Discard(server, ServerConnection.CrashedMessage);
+        return moved.Descriptor >= 0 ? (moved, transfer) : null;
+    }
+
+    private void Enqueue(OutgoingMessage outgoing)
+    {
+        try
+        {
+            _outbox.Add(outgoing);
+        }
+        catch (InvalidOperationException)
+        {
+            // The process has ended meanwhile.
+            outgoing.Close();
+        }
+    }
+
+    private void SendLoop()
+    {
+        foreach (var outgoing in _outbox.GetConsumingEnumerable())
+        {
+            try
+            {
+                if (!_isAborted)
+                    _link.Send(outgoing.Kind, outgoing.Body.Written, outgoing.Descriptors);
+            }
+            catch (Exception exception)
+            {
+                Log.Error($"takeover: {exception.Message}");
+                Abort();
+            }
+
+            outgoing.Body.Wipe();
+            outgoing.Close();
+        }
+
+        _allSent.SetResult();
+    }
+
+    /// <summary>Ends the takeover, because the new process is gone. The remaining clients stay.</summary>
+    private void Abort()
+    {
+        if (_isAborted)
+            return;
+        _isAborted = true;
+        _host.TakeoverSender = null;
+        _host.Pools.IsHandingOver = false;
+    }
+
+    private void Cancel(byte[] body)
+    {
+        TransferReader reader = new(body);
+        var processId = (int)reader.ReadNumber();
+        var secret = reader.ReadBytes().ToArray();
+        if (_host.CancelKeys.Find(processId, secret) is { } target)
+        {
+            _ = Log.WatchAsync(CancelRequest.CancelAsync(_host, target), target.LogName);
+            return;
+        }
+
+        // The client moved meanwhile and arrives before this message, or it was never here.
+        _host.CancelInOldProcess?.Invoke(processId, secret);
+        ForwardCancel(processId, secret);
+    }
+
+    /// <summary>The content of one message to the new process.</summary>
+    private sealed record OutgoingMessage(TransferKind Kind, TransferWriter Body, int[] Descriptors)
+    {
+        /// <summary>Closes the sockets that the other process has received.</summary>
+        internal void Close()
+        {
+            foreach (var descriptor in Descriptors)
+                DescriptorChannel.Close(descriptor);
+        }
+    }
+}

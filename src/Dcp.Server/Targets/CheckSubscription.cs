@@ -1,0 +1,80 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// A target's part in a <see cref="SharedCheck"/>. On the check's reactor, except for <see cref="CheckSoon"/>.
+/// </summary>
+internal sealed class CheckSubscription(SharedCheck check, TargetSet set, TargetState target)
+{
+    /// <summary>The response to the last check with the target's own login; null before the first.</summary>
+    private LoginOutcome? _ownOutcome;
+
+    internal SharedCheck Check => check;
+
+    /// <summary>Null if the target only has an agent.</summary>
+    internal HealthTracker? Health { get; } = target.Health;
+
+    internal CheckAccess Access => set.Services.GetAccess(target.Entry);
+
+    internal bool NeedsRole => set.RequiresRole;
+
+    internal bool HidesTimeline => target.HidesTimeline;
+
+    /// <inheritdoc cref="CheckRequest.WasReady"/>
+    internal bool WasReady => Health?.Report is { IsUp: true, Checks: > 0 };
+
+    /// <summary>The target has no result of the current round yet.</summary>
+    internal bool IsDue { get; set; } = true;
+
+    /// <summary>The target with the lowest turn provides the login for the next check.</summary>
+    internal long LastUsedOrder { get; set; }
+
+    /// <summary>The host does not have the target's database, so a check with it says little.</summary>
+    internal bool LacksDatabase { get; private set; }
+
+    /// <summary>Checks the target at once because of a suspected problem. Any thread.</summary>
+    internal void CheckSoon() => check.CheckSoon(this);
+
+    /// <summary>Records the result of a check with the target's own login.</summary>
+    internal void OnOwnResult(CheckResult result)
+    {
+        if (!result.IsHostFailure)
+            (_ownOutcome, LacksDatabase) = (GetOutcome(result), result.LacksDatabase);
+    }
+
+    /// <summary>
+    /// The result of another target's check counts for this one. A database may reject the login or be read-only while
+    /// the others are not, so a response counts only for the targets that have last had the same one.
+    /// </summary>
+    internal bool CanShareResult(CheckSubscription other, CheckRequest request, CheckResult result)
+    {
+        if (request.Config.Method.Kind is not (CheckKind.Pgsql or CheckKind.Query))
+            return request.WasReady == WasReady || !request.Config.Method.IsReadiness;
+        return result.IsHostFailure || (_ownOutcome == other._ownOutcome && (LacksDatabase || !result.LacksDatabase));
+    }
+
+    internal void Observe(CheckResult result)
+    {
+        IsDue = false;
+        set.Observe(target, Health!, result);
+    }
+
+    /// <param name="reply">Null if the agent has not sent a valid one.</param>
+    internal void Observe(AgentReply? reply, CheckResult result)
+    {
+        target.AgentResult = result;
+        if (reply is not null)
+            set.Observe(target, reply);
+    }
+
+    private LoginOutcome GetOutcome(CheckResult result) =>
+        new(
+            result.Passed ? null : result.Info,
+            result.HostInfo?.Role.ReadOnly ?? false,
+            HidesTimeline || result.HidesTimeline
+        );
+
+    /// <summary>The parts of a result that may differ between the databases of a host.</summary>
+    private readonly record struct LoginOutcome(string? Error, bool IsReadOnly, bool HidesTimeline);
+}

@@ -1,0 +1,46 @@
+using System.Text;
+
+namespace Dcp.Server.Targets.HealthChecks;
+
+/// <summary>
+/// Asks an agent in HAProxy's format: one line of words about the target. If the agent cannot be reached, that says
+/// nothing about the target.
+/// </summary>
+internal static class AgentCheck
+{
+    private const int MaxLineLength = 512;
+
+    /// <summary>The agent's reply, or null if there was none, and the result of the check.</summary>
+    internal static async Task<(AgentReply? Reply, CheckResult Result)> RunAsync(CheckRequest request)
+    {
+        var (check, failure) = await CheckConnection.OpenAsync(
+            request.Reactor,
+            request.WithPort(request.Config.AgentPort),
+            request.Config.AgentInterval
+        );
+        if (check is null)
+            return (null, failure!);
+        using (check)
+        {
+            for (var isLast = false; ; isLast = !await check.WaitAsync())
+            {
+                var input = check.Connection.Input;
+                var end = input.IndexOfAny((byte)'\n', (byte)'\r');
+                if (end < 0 && check.Connection.InputEnded)
+                    end = input.Length;
+                if (end > 0)
+                    return Parse(Encoding.ASCII.GetString(input[..end]));
+                if (input.Length > MaxLineLength)
+                    return (null, CheckResult.Fail("L7RSP", "invalid agent response"));
+                if (end == 0 || isLast)
+                    return (null, check.NoResponseFailure("L7"));
+            }
+        }
+    }
+
+    private static (AgentReply Reply, CheckResult Result) Parse(string text)
+    {
+        var reply = AgentReply.Parse(text);
+        return (reply, reply.IsUp == false ? CheckResult.Fail("L7STS", text) : CheckResult.Pass("L7OK", text));
+    }
+}

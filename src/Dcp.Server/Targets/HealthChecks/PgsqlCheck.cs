@@ -1,0 +1,58 @@
+using Dcp.Wire;
+
+namespace Dcp.Server.Targets.HealthChecks;
+
+/// <summary>
+/// Sends a startup packet, and succeeds if the target asks for a password or accepts the login instead of reporting an
+/// error.
+/// </summary>
+internal static class PgsqlCheck
+{
+    private const int MaxMessageLength = 16 * 1024;
+
+    internal static async Task<CheckResult> RunAsync(CheckRequest request)
+    {
+        var (check, failure) = await CheckConnection.OpenAsync(request);
+        if (check is null)
+            return failure!;
+        using (check)
+        {
+            if (await CheckTls.NegotiateAsync(request, check) is { } tlsFailure)
+                return tlsFailure;
+            FrontendMessages.WriteStartupMessage(
+                check.Connection,
+                StartupCode.Protocol30,
+                [new("user", request.Access.Credentials.User), new("database", request.Access.DbName)]
+            );
+            check.Connection.Flush();
+            using MessageAssembler assembler = new(MaxMessageLength);
+            for (var isLast = false; ; isLast = !await check.WaitAsync())
+            {
+                if (ReadResult(request.Access, check, assembler) is { } result)
+                    return result;
+                if (isLast)
+                    return check.NoResponseFailure("L7");
+            }
+        }
+    }
+
+    private static CheckResult? ReadResult(CheckAccess access, CheckConnection check, MessageAssembler assembler)
+    {
+        var result = assembler.Next(check.Connection.Input, out var consumed, out var type, out var body);
+        var checkResult = result switch
+        {
+            AssembleResult.NeedMore => null,
+            AssembleResult.Message when (BackendCode)type == BackendCode.Authentication => CheckResult.Pass(
+                "L7OK",
+                "PostgreSQL server is ok"
+            ),
+            AssembleResult.Message when (BackendCode)type == BackendCode.ErrorResponse => access.ToRejectedResult(
+                ErrorFields.TryParse(body, out var error) ? error : null,
+                error?.Message ?? "malformed error"
+            ),
+            _ => CheckResult.Fail("L7RSP", "not a PostgreSQL response"),
+        };
+        check.Connection.Consume(consumed);
+        return checkResult;
+    }
+}

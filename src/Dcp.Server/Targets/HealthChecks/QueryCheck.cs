@@ -1,0 +1,33 @@
+namespace Dcp.Server.Targets.HealthChecks;
+
+/// <summary>
+/// Logs in and runs a query. Also finds out the host's role. Most servers report at login whether they are a standby,
+/// and a primary is asked for its timeline.
+/// </summary>
+internal static class QueryCheck
+{
+    internal static async Task<CheckResult> RunAsync(CheckRequest request)
+    {
+        var (session, failure) = await CheckSession.OpenAsync(request);
+        if (session is null)
+            return failure!;
+        using (session)
+        {
+            RoleProbe probe = new(async query => ToReply(await session.QueryAsync(query)));
+            var queryRole = request.Access.QueriesRole;
+            var info = await probe.RunAsync(session.Parameters, queryRole, queryRole && !request.HidesTimeline);
+            var (rows, error) = await session.QueryAsync(request.Config.Query);
+            var first = rows is [[var cell, ..], ..] ? cell : null;
+            var result = error
+                ?? (
+                    request.Config.Expect is not { } expected || first == expected
+                        ? CheckResult.Pass("L7OK", first ?? "")
+                        : CheckResult.Fail("L7STS", $"returned {first ?? "nothing"}, expected {request.Config.Expect}")
+                );
+            return result with { HostInfo = info, HidesTimeline = probe.HidesTimeline };
+        }
+    }
+
+    private static HostReply ToReply((IReadOnlyList<string?[]> Rows, CheckResult? Failure) result) =>
+        new(result.Rows is [var cells, ..] ? cells : null, result.Failure is { Code: "L7STS" });
+}

@@ -1,0 +1,88 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// Turns the results of checks into a state, as HAProxy does. A count goes up with each success and down with each
+/// failure, between 0 and rise + fall - 1. The target is up while the count is at least rise. A change of state moves
+/// the count to its limit. A new target is up, and its first check decides. No IO, no clock; one writer, any reader.
+/// </summary>
+/// <param name="isDown">Checks of another kind have found the target down.</param>
+internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
+{
+    /// <summary>Number of results that are kept.</summary>
+    internal const int HistoryLength = 16;
+
+    private readonly Queue<CheckResult> _history = new(HistoryLength);
+    private int _score = isDown ? 0 : config.Rise;
+    private long _checks;
+    private long _failures;
+    private long _failuresWhileUp;
+    private long _downCount;
+    private volatile HealthReport _report = isDown
+        ? new HealthReport(HealthState.Down, 0, config.Rise, 0, 0, 0, 0, 0, [])
+        : new HealthReport(HealthState.Up, 0, config.Fall, config.Rise, 0, 0, 0, 0, []);
+
+    private int MaxScore => config.Rise + config.Fall - 1;
+
+    internal HealthReport Report => _report;
+
+    /// <summary>Time until the next check. The first one is due at once.</summary>
+    internal TimeSpan NextDelay =>
+        _report.State switch
+        {
+            HealthState.Down => config.DownInterval ?? config.Interval,
+            HealthState.Up => config.Interval,
+            _ => config.FastInterval ?? config.Interval,
+        };
+
+    /// <summary>Adds a result.</summary>
+    internal HealthChange Observe(CheckResult result)
+    {
+        var wasUp = _score >= config.Rise;
+        if (_history.Count == HistoryLength)
+            _history.Dequeue();
+        _history.Enqueue(result);
+        _checks++;
+        if (result.Passed)
+        {
+            // The first success confirms a target that was only assumed to be up.
+            _score = wasUp && _checks == 1 ? MaxScore : Math.Min(MaxScore, _score + 1);
+            if (_score == config.Rise && !wasUp)
+                _score = MaxScore;
+        }
+        else
+        {
+            _failures++;
+            if (wasUp)
+                _failuresWhileUp++;
+            _score = _score > config.Rise ? _score - 1 : 0;
+        }
+
+        var isUp = _score >= config.Rise;
+        if (wasUp && !isUp)
+            _downCount++;
+        _report = CreateReport(isUp);
+        return isUp == wasUp ? HealthChange.None
+            : isUp ? HealthChange.WentUp
+            : HealthChange.WentDown;
+    }
+
+    private HealthReport CreateReport(bool isUp)
+    {
+        var (state, streak, needed) = isUp
+            ? (_score == MaxScore ? HealthState.Up : HealthState.GoingDown, MaxScore - _score, config.Fall)
+            : (_score == 0 ? HealthState.Down : HealthState.GoingUp, _score, config.Rise);
+        return new HealthReport(
+            state,
+            streak,
+            needed,
+            _score,
+            _checks,
+            _failures,
+            _failuresWhileUp,
+            _downCount,
+            [.. _history]
+        );
+    }
+}

@@ -1,0 +1,101 @@
+using Dcp.Net;
+
+namespace Dcp.Server.Targets;
+
+/// <summary>Compares a host's lag with the max_lag of one entry. Unknown lag counts as too much.</summary>
+internal static class LagEvaluator
+{
+    /// <summary>Longest time for which a standby stays in use although its lag is unknown.</summary>
+    internal static readonly TimeSpan UnknownLagGrace = TimeSpan.FromSeconds(1);
+
+    /// <summary>Updates a target's role and status, and tells the log and the pools of changes.</summary>
+    /// <param name="host">Null if the host is not polled for now. </param>
+    /// <param name="primary">The response for the last sample; null if there is none.</param>
+    internal static void Apply(
+        TargetSet set,
+        TargetState target,
+        HostWalState? host,
+        WalPosition? primary,
+        Reactor reactor
+    )
+    {
+        var (lagState, wasLagging) = (target.Lag, target.IsLagging);
+        if (host is null || target is not { Entry.Lag: { } config, EffectiveAdmin: not AdminState.Maint })
+        {
+            lagState.Status = lagState.Status.AsPaused;
+            return;
+        }
+
+        var status = Evaluate(host, primary, lagState.Status.IsLagging, config.MaxLag, reactor);
+        // A host that does not report may have been promoted, so the search for a primary has to try it.
+        lagState.Status = status with
+        {
+            IsExcluded = status.IsLagging && (host.Position is not null || !set.RequiresPrimary),
+        };
+        var hasChanged =
+            host.Position is { } position
+            && HasRoleChanged(target, position)
+            && set.UpdateHostInfo(target, ToHostInfo(target, position));
+        if (target.IsLagging && !wasLagging && host.Error is null)
+            set.Services.Log.Warn(
+                $"server {set.Name}/{target.Name} is too far behind the primary: {lagState.Status.Reason}"
+            );
+        else if (wasLagging && !target.IsLagging && host.Position is { InRecovery: true })
+            set.Services.Log.Note($"server {set.Name}/{target.Name} has caught up with the primary");
+        if (hasChanged || wasLagging != target.IsLagging)
+            set.Services.OnChanged?.Invoke(target);
+    }
+
+    private static LagStatus Evaluate(
+        HostWalState host,
+        WalPosition? primary,
+        bool wasLagging,
+        TimeSpan maxLag,
+        Reactor reactor
+    )
+    {
+        var (now, position) = (reactor.Now, host.Position);
+        LagStatus status = new() { Position = position, IsMeasured = true };
+        if (position is { InRecovery: false })
+            return status;
+        if (host.Error is { } error)
+            return status with { IsLagging = true, Reason = $"position unknown: {error}" };
+        if (position is not null && primary is not null && position?.SystemId != primary?.SystemId)
+            return status with { IsLagging = true, Reason = "standby of another cluster" };
+
+        // A standby that does not answer may lack anything since the poll.
+        var since = Math.Min(host.Progress.LagSince ?? now, host.PollingSince ?? now);
+        var lag = reactor.Elapsed(Math.Min(since, now), now);
+        var isUnknown = host.UnknownSince is not null;
+        // A standby that catches up is only used again when it is well within the limit, so that its state does not
+        // change constantly.
+        var isLagging = host.UnknownSince is { } unknownSince
+            ? wasLagging || reactor.Elapsed(unknownSince, now) > (maxLag < UnknownLagGrace ? maxLag : UnknownLagGrace)
+            : lag > (wasLagging ? maxLag / 2 : maxLag);
+        return status with
+        {
+            Lag = position is null || primary is null ? null : lag,
+            IsLagging = isLagging,
+            IsMeasured = isLagging || !isUnknown,
+            Reason =
+                !isLagging ? null
+                : position is null ? "position unknown"
+                : primary is null ? "position of the primary unknown"
+                : position?.Timeline != primary?.Timeline ? "old timeline"
+                : $"lag {lag.TotalSeconds:F1}s",
+        };
+    }
+
+    /// <summary>The host's role or timeline has changed. Other results of its health checks stay as they are.</summary>
+    private static bool HasRoleChanged(TargetState target, WalPosition position) =>
+        target.HostInfo is not { } info
+        || info.Role.InRecovery != position.InRecovery
+        || (!position.InRecovery && info.Timeline != position.Timeline);
+
+    private static HostInfo ToHostInfo(TargetState target, WalPosition position) =>
+        new(
+            new TargetRole(position.InRecovery, target.Role?.ReadOnly ?? false),
+            position.InRecovery ? 0 : position.Timeline,
+            position.InRecovery ? null : target.HostInfo?.SystemId
+        );
+}

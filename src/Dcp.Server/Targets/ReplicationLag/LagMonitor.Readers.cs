@@ -1,0 +1,120 @@
+using Dcp.Net;
+
+namespace Dcp.Server.Targets;
+
+/// <content>The members for readers and entries, on any thread. None takes a lock.</content>
+internal sealed partial class LagMonitor
+{
+    private readonly LagWaiters[] _waiters;
+
+    /// <summary>
+    /// Runs <see cref="SendDuePolls"/> after the sessions that are ready, so that their reads share a poll.
+    /// </summary>
+    private readonly Signal _pollSignal;
+    private volatile TargetSet[] _sets = [];
+    private volatile HostWalState? _primary;
+    private volatile bool _isUnsupported;
+    private long _polledAt = long.MinValue;
+    private long _sampledAt = ReplayProgress.Never;
+    private long _activeUntil = long.MinValue;
+    private int _isActive;
+    private int _isPollRequested;
+    private int _setsChanged;
+    private int _version;
+
+    /// <summary>The entries that the monitor measures for. Without any, it disconnects.</summary>
+    internal TargetSet[] Sets
+    {
+        get => _sets;
+        set
+        {
+            _sets = value;
+            if (Interlocked.Exchange(ref _setsChanged, 1) == 0)
+                _reactor.Post(RunRound);
+        }
+    }
+
+    /// <summary>The host whose responses become samples; null if there is none now.</summary>
+    internal HostWalState? Primary => _primary;
+
+    /// <summary>The primary or all standbys refuse to report their positions, as Amazon Aurora does.</summary>
+    internal bool IsUnsupported => _isUnsupported;
+
+    /// <summary>The time of the poll for the last sample.</summary>
+    internal long SampledAt => Volatile.Read(ref _sampledAt);
+
+    /// <summary>The current time (timestamp). A poll with a later time than this was sent after the call.</summary>
+    internal long Now => Math.Max(_reactor.Clock.GetTimestamp(), Volatile.Read(ref _polledAt));
+
+    /// <summary>A number that changes with every update. A reader takes it before it looks at the hosts.</summary>
+    internal int Version => Volatile.Read(ref _version);
+
+    private bool HasWaiters => Array.Exists(_waiters, static waiters => waiters.HasAny);
+
+    /// <summary>Keeps the rounds going, or starts them again, because a client reads.</summary>
+    internal void KeepActive(long now)
+    {
+        var activePeriod = _reactor.ToTicks(s_activePeriod);
+        if (Volatile.Read(ref _activeUntil) > now + activePeriod - (activePeriod >> 4))
+            return;
+        Interlocked.Exchange(ref _activeUntil, now + activePeriod);
+        if (Interlocked.Exchange(ref _isActive, 1) == 0)
+            _reactor.Post(RunRound);
+    }
+
+    /// <summary>
+    /// Sends the polls that are wanted, and sets the signal after any response. On the signal's reactor.
+    /// </summary>
+    /// <param name="version">The value of <see cref="Version"/> from before the caller's decision to wait.</param>
+    /// <param name="until">The time at which the signal is set in any case.</param>
+    internal void RegisterWaiter(Signal signal, int version, long until)
+    {
+        _waiters[signal.Reactor.Index].Add(signal, until);
+        if (version != Version)
+            signal.Set();
+        if (_reactor.IsCurrent)
+            _pollSignal.Set();
+        else if (Interlocked.Exchange(ref _isPollRequested, 1) == 0)
+            _reactor.Post(static state => ((Signal)state!).Set(), _pollSignal);
+    }
+
+    /// <summary>The time for a poll that is about to be sent. On the monitor's reactor.</summary>
+    /// <param name="after">A value of <see cref="Now"/> that it has to exceed, even if the clock has not
+    /// moved.</param>
+    internal long NextPollTimestamp(long after)
+    {
+        var stamp = Math.Max(_reactor.Clock.GetTimestamp(), Math.Max(_polledAt, after) + 1);
+        Interlocked.Exchange(ref _polledAt, stamp);
+        return stamp;
+    }
+
+    /// <summary>False if the rounds end, after which the next <see cref="KeepActive"/> starts them.</summary>
+    private bool TryStayActive()
+    {
+        Interlocked.Exchange(ref _isActive, 0);
+        if (_reactor.Now >= Volatile.Read(ref _activeUntil))
+            return false;
+        Volatile.Write(ref _isActive, 1);
+        return true;
+    }
+
+    /// <summary>
+    /// Runs a step after each poll request. Only the signal refers to this, so it ends with the monitor.
+    /// </summary>
+    private async Task RunPollLoopAsync()
+    {
+        while (true)
+        {
+            await _pollSignal.WaitAsync();
+            Interlocked.Exchange(ref _isPollRequested, 0);
+            SendDuePolls();
+        }
+    }
+
+    private void Notify()
+    {
+        Interlocked.Increment(ref _version);
+        foreach (var waiters in _waiters)
+            waiters.Notify();
+    }
+}

@@ -1,0 +1,269 @@
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// Asks a primary for its state, which becomes a <see cref="WalSample"/>, and its standbys for theirs. It asks all
+/// hosts every lag_inter while clients read, and in between as soon as a read needs a later response. One poll serves
+/// all reads that arrived before it was sent. It lives on the first reactor; <c>LagMonitor.Readers.cs</c> has the
+/// members for other threads.
+/// </summary>
+internal sealed partial class LagMonitor
+{
+    /// <summary>Time after the last read for which the hosts are still polled.</summary>
+    private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(3);
+
+    /// <summary>A standby that lacks a sample is polled again after this part of the sample's age.</summary>
+    private const int BackoffDivisor = 4;
+
+    /// <summary>Age of a sample before it gets a probe. On a busy primary, the next commit comes first.</summary>
+    private static readonly TimeSpan s_probeDelay = TimeSpan.FromMilliseconds(2);
+
+    private readonly Reactor _reactor;
+    private readonly PoolerLog _log;
+    private readonly WalSamples _samples = new();
+    private readonly Dictionary<EndPoint, HostWalState> _hosts = [];
+    private readonly Action _sendDuePolls;
+    private ReactorTimer? _roundTimer;
+    private ReactorTimer? _pollTimer;
+
+    /// <summary>The shortest lag_inter of the entries, and their longest reads_wait in ticks.</summary>
+    private TimeSpan _interval;
+    private long _maxReadWait;
+
+    /// <summary>An entry has max_lag without reads, so its standbys have to be judged before any request.</summary>
+    private bool _isAlwaysActive;
+
+    internal LagMonitor(string hosts, TargetServices services)
+    {
+        (Hosts, _reactor, _log, _sendDuePolls) = (hosts, services.Reactors[0], services.Log, SendDuePolls);
+        _waiters = [.. services.Reactors.Select(reactor => new LagWaiters(reactor))];
+        _pollSignal = new Signal(_reactor);
+        _reactor.Post(() => RunInBackground(RunPollLoopAsync()));
+    }
+
+    internal string Hosts { get; }
+
+    /// <summary>Lets a task run on its own.</summary>
+    internal void RunInBackground(Task task) => _ = _log.WatchAsync(task, $"{Hosts} lag");
+
+    /// <summary>The address and the login for a host, from one of its entries.</summary>
+    internal async Task<(CheckRequest? Call, string? Problem)> CreateRequestAsync(HostWalState host)
+    {
+        var (set, target) = host.Subscribers[host.LoginFailures % host.Subscribers.Count];
+        var (access, problem) = await set.Services.GetLagAccess!(target.Entry);
+        var check = target.Entry.Check with
+        {
+            Method = new CheckMethod(CheckKind.Query),
+            Timeout = WalPollConnection.ResponseTimeout,
+        };
+        return (access is null ? null : new(_reactor, target.EndPoint!, target.Entry.Target, check, access), problem);
+    }
+
+    /// <summary>Applies a host's response to the samples and to the standbys' progress.</summary>
+    /// <param name="isNew">The host has just logged in, or has another role or timeline.</param>
+    internal void ApplyPosition(HostWalState host, bool isNew)
+    {
+        if (isNew)
+            UpdatePrimary();
+        var position = host.Position!.Value;
+        if (!ReferenceEquals(host, _primary))
+        {
+            host.UpdateProgress(_samples);
+            if (position.InRecovery && _maxReadWait > 0)
+                _samples.ConsiderProbe(
+                    position,
+                    host.PassedProbe,
+                    before: _reactor.Now - _reactor.ToTicks(s_probeDelay)
+                );
+            return;
+        }
+
+        host.Probe?.CommitsHash ??= position.CommitsHash;
+        _samples.Add(position, host.PolledAt, _reactor.Now + _reactor.ToTicks(position.FlushDelay));
+        UpdateAllProgress();
+        Volatile.Write(ref _sampledAt, host.PolledAt);
+    }
+
+    /// <summary>Tells entries and readers of a host's response, and asks the next polls.</summary>
+    /// <param name="hasRecovered">The host had failed to answer.</param>
+    internal void NotifyUpdate(HostWalState host, bool isNew, bool hasRecovered)
+    {
+        if (isNew)
+            EvaluateAll();
+        foreach (var (set, target) in hasRecovered ? [.. host.Subscribers] : Array.Empty<(TargetSet, TargetState)>())
+        {
+            set.OnConnected(target);
+            set.Services.OnChanged?.Invoke(target);
+        }
+
+        SendDuePolls();
+        Notify();
+    }
+
+    /// <summary>Handles the end of a host's session.</summary>
+    /// <param name="isNew">The host has begun to fail.</param>
+    internal void OnDisconnected(HostWalState host, bool isNew)
+    {
+        if (isNew && host.Subscribers is [var (set, target), ..])
+        {
+            var remedy = host.RejectsPolls
+                ? "; dcp skips standbys with unknown lag (dcp help read-write-splitting)"
+                : "";
+            _log.Warn($"server {set.Name}/{target.Name} does not report its WAL position: {host.Error}{remedy}");
+        }
+
+        UpdatePrimary();
+        if (host.RejectsPolls && _primary is null)
+            _samples.Clear();
+        UpdateAllProgress();
+        EvaluateAll();
+        Notify();
+    }
+
+    /// <summary>Asks all hosts, judges the standbys, and plans the next round unless no client reads.</summary>
+    private void RunRound()
+    {
+        _roundTimer?.Cancel();
+        Interlocked.Exchange(ref _setsChanged, 0);
+        SyncHosts();
+        var isActive = Sets.Length > 0 && (TryStayActive() || _isAlwaysActive);
+        if (isActive)
+        {
+            _roundTimer = _reactor.Schedule(_hosts.Count > 0 ? _interval : TimeSpan.FromSeconds(1), RunRound);
+            foreach (var host in _hosts.Values.ToArray())
+            {
+                host.EnsureConnected();
+                if (host.CanPoll)
+                    host.Poll(isFull: true);
+            }
+        }
+
+        EvaluateAll(isActive);
+        Notify();
+    }
+
+    /// <summary>Finds the hosts of the current entries, and disconnects from the others.</summary>
+    private void SyncHosts()
+    {
+        (_interval, _maxReadWait, _isAlwaysActive) = (TimeSpan.MaxValue, 0, false);
+        foreach (var host in _hosts.Values)
+            host.Subscribers.Clear();
+        foreach (var set in Sets)
+        {
+            foreach (var target in set.Members)
+                target.Lag.WalState = SyncHosts(set, target);
+        }
+
+        foreach (var (endPoint, host) in _hosts)
+        {
+            if (host.Subscribers.Count == 0 && _hosts.Remove(endPoint))
+                host.Close();
+        }
+
+        UpdatePrimary();
+    }
+
+    private HostWalState? SyncHosts(TargetSet set, TargetState target)
+    {
+        if (target is not { EndPoint: { } endPoint, Entry.Lag: { } lag, EffectiveAdmin: not AdminState.Maint })
+            return null;
+        _interval = lag.Interval < _interval ? lag.Interval : _interval;
+        _maxReadWait = Math.Max(_maxReadWait, _reactor.ToTicks(lag.CatchUpTimeout ?? TimeSpan.Zero));
+        _isAlwaysActive |= lag.CatchUpTimeout is null;
+        if (!_hosts.TryGetValue(endPoint, out var host))
+            _hosts[endPoint] = host = new HostWalState(this, _reactor);
+        host.Subscribers.Add((set, target));
+        return host;
+    }
+
+    /// <summary>
+    /// Sends the polls that readers wait for. A host that does not respond delays none of the others.
+    /// </summary>
+    private void SendDuePolls()
+    {
+        var (now, next) = (_reactor.Clock.GetTimestamp(), long.MaxValue);
+        foreach (var host in _hosts.Values)
+        {
+            var probe = GetProbe(host);
+            var dueAt =
+                !host.CanPoll ? long.MaxValue
+                : host.NeedsPoll || (probe is not null && probe != host.Probe) ? now
+                : GetNextPollAt(host, now);
+            // The full poll shows why a standby is slow.
+            if (dueAt <= now)
+                host.Poll(isFull: probe is null && host.Progress.MissingSince < now - (_maxReadWait / 2), probe);
+            else
+                next = Math.Min(next, dueAt);
+        }
+
+        if (next != long.MaxValue && _pollTimer is not { IsPending: true })
+            _pollTimer = _reactor.Schedule(_reactor.Elapsed(now, next) + TimeSpan.FromMicroseconds(100), _sendDuePolls);
+    }
+
+    /// <summary>The primary answers a probe first, and then the standbys do until they pass it.</summary>
+    private CommitProbe? GetProbe(HostWalState host) =>
+        ReferenceEquals(host, _primary)
+            ? _samples.Probe is { CommitsHash: null } probe
+                ? probe
+                : null
+            : host.Position is { InRecovery: true } position
+                ? _samples.GetProbe(position, host.PassedProbe)
+                : null;
+
+    /// <summary>
+    /// The time of the next poll to a standby that lacks a sample. Without waiting readers, it is still asked for a
+    /// moment, which shows whether the next ones should wait.
+    /// </summary>
+    private long GetNextPollAt(HostWalState standby, long now) =>
+        standby.Progress.MissingSince is not { } since || (now - since >= _maxReadWait && !HasWaiters) ? long.MaxValue
+        : standby.PolledAt <= since ? now
+        : standby.PolledAt + ((standby.PolledAt - since) / BackoffDivisor);
+
+    /// <summary>
+    /// Finds the primary whose samples are used. If two hosts claim to be it, that is the one with the higher timeline.
+    /// If that does not decide, there is none, unless they are addresses of one name.
+    /// </summary>
+    private void UpdatePrimary()
+    {
+        var primaries = _hosts.Values.Where(host => host.Position is { InRecovery: false }).ToArray();
+        var best = Array.FindAll(primaries, candidate =>
+            Array.TrueForAll(primaries, other => Outranks(candidate, other))
+        );
+        var primary = best.Contains(_primary) ? _primary : best.FirstOrDefault();
+        if (!ReferenceEquals(primary, _primary))
+            _samples.StartNewEpoch();
+        _primary = primary;
+        foreach (var host in _hosts.Values)
+            host.IsPrimary = best.Contains(host);
+        _isUnsupported =
+            _hosts.Values.Any(host => host.RejectsPolls)
+            && (primary is null || _hosts.Values.All(host => host.RejectsPolls || host.IsPrimary));
+
+        static bool Outranks(HostWalState candidate, HostWalState other) =>
+            candidate.Position?.SystemId == other.Position?.SystemId
+            && (
+                candidate.Position?.Timeline == other.Position?.Timeline
+                    ? candidate.Subscribers[0].Target.Entry.Target == other.Subscribers[0].Target.Entry.Target
+                    : candidate.Position?.Timeline > other.Position?.Timeline
+            );
+    }
+
+    private void UpdateAllProgress()
+    {
+        foreach (var host in _hosts.Values)
+            host.UpdateProgress(_samples);
+    }
+
+    private void EvaluateAll(bool isActive = true)
+    {
+        foreach (var host in _hosts.Values)
+        {
+            foreach (var (set, target) in host.Subscribers)
+                LagEvaluator.Apply(set, target, isActive ? host : null, _samples.Primary, _reactor);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// The monitors of a process, one for each set of hosts. A position belongs to a cluster, so all entries with the same
+/// hosts share their polls, whatever their databases and users. Any thread.
+/// </summary>
+internal sealed class LagMonitors
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, LagMonitor> _all = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// Returns the monitor for these targets, which measures for them until <see cref="Unsubscribe"/>.
+    /// </summary>
+    internal LagMonitor Subscribe(TargetSet set)
+    {
+        lock (_gate)
+        {
+            if (set.Lag.Monitor is { } existing)
+                return existing;
+            var hosts = GetHostsKey(set);
+            if (!_all.TryGetValue(hosts, out var monitor))
+                _all[hosts] = monitor = new LagMonitor(hosts, set.Services);
+            monitor.Sets = [.. monitor.Sets, set];
+            return set.Lag.Monitor = monitor;
+        }
+    }
+
+    /// <param name="force">False: only if the set has other hosts now.</param>
+    internal void Unsubscribe(TargetSet set, bool force = true)
+    {
+        lock (_gate)
+        {
+            if (set.Lag.Monitor is not { } monitor || (!force && monitor.Hosts == GetHostsKey(set)))
+                return;
+            set.Lag.Monitor = null;
+            monitor.Sets = Array.FindAll(monitor.Sets, other => !ReferenceEquals(other, set));
+            if (monitor.Sets.Length == 0)
+                _all.Remove(monitor.Hosts);
+        }
+    }
+
+    private static string GetHostsKey(TargetSet set) =>
+        string.Join(
+            ',',
+            set.Members.Select(target => target.Entry.Target.ToString()).Distinct().Order(StringComparer.Ordinal)
+        );
+}

@@ -1,0 +1,130 @@
+using Dcp.Net;
+using Dcp.Wire;
+
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// A permanent login to one host, in which dcp asks for its position. Reads wait for these responses, so a poll
+/// allocates nothing. On the monitor's reactor.
+/// </summary>
+internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwner owner)
+{
+    /// <summary>
+    /// Time limit for the login, and for one response. A slower host is polled again over a new connection.
+    /// </summary>
+    internal static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
+
+    private CheckSession? _session;
+    private WalPosition? _last;
+    private WalPosition? _received;
+    private ErrorFields? _error;
+    private bool _isClosed;
+
+    internal interface IOwner
+    {
+        /// <summary>The host's current address and login; null if there is none, with the reason.</summary>
+        Task<(CheckRequest? Call, string? Problem)> CreateRequestAsync();
+
+        /// <summary>A poll can be sent.</summary>
+        void OnLoggedIn();
+
+        void AnsweredPollAt(in WalPosition position);
+
+        /// <summary>The session is over.</summary>
+        /// <param name="problem">Null if a session that had worked was closed, which says nothing about the
+        /// host.</param>
+        /// <param name="isRejection">The host runs, and does not answer such polls.</param>
+        void OnClosed(string? problem, bool isRejection);
+    }
+
+    /// <summary>The session has logged in, and owes no response.</summary>
+    internal bool CanPoll => _session is not null && !_isClosed && PollingSince is null;
+
+    /// <summary>The time of the poll that is not answered yet (timestamp); null if there is none.</summary>
+    internal long? PollingSince { get; private set; }
+
+    /// <summary>Logs in, and reads answers until the session ends.</summary>
+    internal async Task RunAsync()
+    {
+        var (call, problem) = await owner.CreateRequestAsync();
+        if (call is not null && !_isClosed)
+        {
+            var (session, failure) = await CheckSession.OpenAsync(call);
+            using (_session = session)
+                problem = session is null ? failure!.Info : await ReadAsync(session.CheckConnection);
+        }
+
+        if (!_isClosed)
+            owner.OnClosed(problem, _error?.SqlState is ['0', 'A', ..] or ['4', '2', ..] or ['5', '5', ..]);
+    }
+
+    /// <param name="isFull">Also ask for the host's role, timeline and cluster.</param>
+    /// <param name="probe">A poll to add to a short one, or null.</param>
+    internal void Poll(bool isFull, CommitProbe? probe = null)
+    {
+        var sql =
+            isFull || _last is not { } last ? WalPosition.FullSql
+            : last.InRecovery ? WalPosition.StandbySql
+            : WalPosition.PrimarySql;
+        _session!.Send(probe is null || sql == WalPosition.FullSql ? sql : $"{sql},{probe.Column}");
+        PollingSince = reactor.Now;
+    }
+
+    /// <summary>Checks the time limit of the current poll.</summary>
+    internal void CheckTimeout() => _session?.CheckConnection.Signal.Set();
+
+    /// <summary>Ends the session without telling its owner.</summary>
+    internal void Close()
+    {
+        _isClosed = true;
+        CheckTimeout();
+    }
+
+    /// <summary>Returns the reason for the end, as for <see cref="IOwner.OnClosed"/>.</summary>
+    private async Task<string?> ReadAsync(CheckConnection check)
+    {
+        if (!_isClosed)
+            owner.OnLoggedIn();
+        while (!_isClosed)
+        {
+            if (Read(check.Connection) is { } problem)
+                return problem;
+            if (!check.Connection.IsAlive)
+                return _last is null ? _error?.Message ?? "connection closed without a response" : null;
+            if (PollingSince is { } since && reactor.Elapsed(since, reactor.Now) >= ResponseTimeout)
+                return "response timed out";
+            await check.Signal.WaitAsync();
+        }
+
+        return null;
+    }
+
+    /// <summary>Handles the messages that have arrived. Returns the reason to give up; null if there is none.</summary>
+    private string? Read(Connection connection)
+    {
+        MessageScanner scanner = new(CheckSession.MaxMessageLength);
+        while (!_isClosed && scanner.TryReadComplete(connection.Input, out var length))
+        {
+            var code = (BackendCode)scanner.Type;
+            var body = connection.Input[MessageScanner.HeaderSize..length];
+            if (code == BackendCode.DataRow)
+                _received = WalPosition.Parse(body, _last ?? default);
+            else if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out var error))
+                _error = error;
+            connection.Consume(length);
+            if (code != BackendCode.ReadyForQuery)
+                continue;
+            if (_received is not { } position || _error is not null || PollingSince is null)
+                return _error?.Message ?? "invalid response";
+            // A promoted standby has a new timeline, which only the full poll shows.
+            var isPromoted = _last is { InRecovery: true } && !position.InRecovery;
+            (_last, _received, PollingSince) = (isPromoted ? null : position, null, null);
+            if (isPromoted)
+                Poll(isFull: true);
+            else
+                owner.AnsweredPollAt(position);
+        }
+
+        return connection.Input.Length > CheckSession.MaxMessageLength ? "response is too long" : null;
+    }
+}

@@ -1,0 +1,52 @@
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// Finds out the role and timeline of a database's host, on the session of a health check or of a pool's new server.
+/// Values that the host has reported at the login are not queried again.
+/// </summary>
+/// <param name="query">Runs a query, and returns the cells of its first row.</param>
+internal sealed class RoleProbe(Func<string, Task<HostReply>> query)
+{
+    /// <summary>The host refuses to report its timeline. It counts as healthy, and need not be asked again.</summary>
+    internal bool HidesTimeline { get; private set; }
+
+    /// <summary>The information about the host; null if it did not report its role.</summary>
+    /// <param name="reported">The parameters that the host reported at the login.</param>
+    /// <param name="queryRole">Query the role of an older server, which does not report it.</param>
+    /// <param name="queryTimeline">Query the timeline, because another host may be a newer primary.</param>
+    internal async Task<HostInfo?> RunAsync(
+        IEnumerable<KeyValuePair<string, string>> reported,
+        bool queryRole,
+        bool queryTimeline
+    )
+    {
+        var knownRole = TargetRole.FromParameters(reported);
+        if (
+            knownRole is null
+            && queryRole
+            && await query(TargetRole.RoleSql) is { Cells: [{ } recovery, { } readOnly, ..] }
+        )
+            knownRole = TargetRole.Parse(recovery, readOnly);
+        if (knownRole is not { } role)
+            return null;
+        // Read-only transactions may be this user's default, so they do not prove that the host is read-only.
+        if (
+            role.ReadOnly
+            && await query(TargetRole.ReadOnlySourceSql) is { Cells: [{ } source, ..] }
+            && TargetRole.IsUserLevelSource(source)
+        )
+            role = role with { ReadOnly = false };
+        if (role.InRecovery || !queryTimeline)
+            return new HostInfo(role);
+        var reply = await query(HostInfo.TimelineSql);
+        HidesTimeline = reply.IsRejected;
+        return reply.Cells is [var walFile, var system, ..]
+            ? HostInfo.FromPrimary(role, walFile, system)
+            : new HostInfo(role);
+    }
+}
+
+/// <summary>The response to one query.</summary>
+/// <param name="Cells">Null if there is no row.</param>
+/// <param name="IsRejected">The host has returned an error.</param>
+internal readonly record struct HostReply(IReadOnlyList<string?>? Cells, bool IsRejected);

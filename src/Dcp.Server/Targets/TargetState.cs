@@ -1,0 +1,281 @@
+using System.Net;
+using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Targets;
+
+/// <summary>
+/// One address for connections of a set, with its state. A name with several addresses has several targets. The
+/// <see cref="TargetSet"/> changes the numbers under its lock; any thread may read them.
+/// </summary>
+internal sealed class TargetState
+{
+    /// <summary>The part of its weight that a target has directly after it has come back.</summary>
+    private const double SlowStartFloor = 0.01;
+
+    private readonly TimeProvider _clock;
+    private readonly TopologyTracker _topology;
+    private int _active;
+    private long _received;
+    private long _sent;
+    private long _chosenAt = -1;
+
+    /// <summary>Negative for none. Not nullable, because another thread could see half of a change as 0.</summary>
+    private double _weightOverride = -1;
+
+    /// <param name="endPoint">Null while the target's name is not resolved.</param>
+    /// <param name="topology">The state of all hosts of the set; null if the target is alone.</param>
+    internal TargetState(TargetEntry entry, EndPoint? endPoint, TimeProvider clock, TopologyTracker? topology = null)
+    {
+        Entry = entry;
+        EndPoint = endPoint;
+        _clock = clock;
+        _topology = topology ?? new TopologyTracker();
+        Admin = entry.Disabled ? AdminState.Maint : AdminState.Ready;
+        if (entry.Check.IsEnabled)
+            Health = new HealthTracker(entry.Check);
+        HashKey = ComputeHashKey(entry.Name, endPoint);
+        Rate = new RateCounter(clock);
+        Uptime = new Uptime(clock);
+        UpdateUptime();
+    }
+
+    /// <summary>The entry in the configuration. A reload replaces it.</summary>
+    internal TargetEntry Entry { get; private set; }
+
+    internal EndPoint? EndPoint { get; }
+
+    internal string Name => Entry.Name;
+
+    /// <summary>The result of the checks; null if the target is not checked and counts as up.</summary>
+    internal HealthTracker? Health { get; private set; }
+
+    /// <summary>Null while neither the target nor an agent is asked.</summary>
+    internal CheckSubscription? CheckSubscription { get; set; }
+
+    /// <summary>The latest values from the agent; null if there were none.</summary>
+    internal AgentReply? Agent { get; set; }
+
+    /// <summary>The result of the last request to the agent; null if there was none.</summary>
+    internal CheckResult? AgentResult { get; set; }
+
+    /// <summary>The state that the operator has set.</summary>
+    internal AdminState Admin { get; set; }
+
+    /// <summary>A weight that was set at run time, and is lost at the next start.</summary>
+    internal double? WeightOverride
+    {
+        get => Volatile.Read(ref _weightOverride) is >= 0 and var weight ? weight : null;
+        set => Volatile.Write(ref _weightOverride, value ?? -1);
+    }
+
+    /// <summary>The number of connections, including those being opened.</summary>
+    internal int ActiveCount => Volatile.Read(ref _active);
+
+    /// <summary>The number of bytes received from it and sent to it.</summary>
+    internal (long Received, long Sent) Traffic => (Volatile.Read(ref _received), Volatile.Read(ref _sent));
+
+    /// <summary>The largest number of simultaneous connections.</summary>
+    internal int Peak { get; private set; }
+
+    /// <summary>The number of times that it was chosen for a connection.</summary>
+    internal long ChosenCount { get; private set; }
+
+    /// <summary>The rate of connections per second.</summary>
+    internal RateCounter Rate { get; }
+
+    /// <summary>Counts the results of connections that are passed on unchanged.</summary>
+    internal ProxyCounters Outcomes { get; } = new();
+
+    internal Uptime Uptime { get; }
+
+    /// <summary>The time since it was last chosen for a connection; null if it never was.</summary>
+    internal TimeSpan? TimeSinceChosen =>
+        Volatile.Read(ref _chosenAt) is >= 0 and var at ? _clock.GetElapsedTime(at) : null;
+
+    /// <summary>The order in which targets were last chosen, and last reached.</summary>
+    internal long LastChosenOrder { get; private set; }
+
+    internal long LastReachedOrder { get; set; }
+
+    /// <summary>
+    /// The number of failed connection attempts in a row, and the timestamp until which other targets are preferred.
+    /// </summary>
+    internal int ConsecutiveFailures { get; set; }
+
+    internal long AvoidUntil { get; set; }
+
+    /// <summary>The total number of failed connection attempts.</summary>
+    internal long ConnectErrors { get; private set; }
+
+    /// <summary>The reason for the last failure; null if there was none.</summary>
+    internal string? LastError { get; private set; }
+
+    /// <summary>Records a failed connection attempt.</summary>
+    internal void RecordConnectFailure(string reason)
+    {
+        ConnectErrors++;
+        ConsecutiveFailures++;
+        LastError = reason;
+    }
+
+    /// <summary>The information that the host has reported; null if there are none.</summary>
+    internal HostInfo? HostInfo => _topology.Current.GetInfo(this);
+
+    /// <summary>The host's role, if known.</summary>
+    internal TargetRole? Role => HostInfo?.Role;
+
+    /// <summary>The primary that has replaced this one; null if there is none.</summary>
+    internal TargetState? Successor => _topology.Current.FindSuccessor(this);
+
+    /// <summary>Transactions are read-only by default, according to the last check; null if unknown.</summary>
+    internal bool? IsReadOnlyByDefault { get; set; }
+
+    /// <summary>The successor that was last logged.</summary>
+    internal TargetState? LoggedSuccessor { get; set; }
+
+    /// <summary>
+    /// The host has refused to report its timeline, and would log an error for each further query.
+    /// </summary>
+    internal bool HidesTimeline { get; set; }
+
+    /// <summary>The host's locality, if known.</summary>
+    internal Locality? Locality { get; set; }
+
+    /// <summary>The distance from the preferred locality; 0 if it is near or unknown.</summary>
+    internal int Distance { get; set; }
+
+    /// <summary>
+    /// The time at which it came back from being down, in maintenance or drained; null if it was available from the
+    /// start.
+    /// </summary>
+    internal long? RecoveredAt { get; set; }
+
+    /// <summary>The policy's own state: the credit earned in earlier rounds.</summary>
+    internal double Credit { get; set; }
+
+    /// <summary>A number for the target in hashes, which is the same after a restart.</summary>
+    internal ulong HashKey { get; }
+
+    /// <summary>The host has announced its shutdown, and has not reported to be back.</summary>
+    internal bool IsShuttingDown { get; set; }
+
+    /// <summary>The strictest state of those set by the operator, the agent and the host itself.</summary>
+    internal AdminState EffectiveAdmin =>
+        (AdminState)
+            Math.Max(
+                (int)Admin,
+                Math.Max(
+                    (int)(Agent?.Admin ?? AdminState.Ready),
+                    (int)(IsShuttingDown ? AdminState.Drain : AdminState.Ready)
+                )
+            );
+
+    /// <summary>Neither the checks nor the agent report a problem.</summary>
+    internal bool IsHealthy => Health?.Report.IsUp != false && Agent?.IsUp != false;
+
+    /// <summary>The last check got a response, whatever its content.</summary>
+    internal bool HasResponded => Health?.Report.Last is { Passed: true } or { Code: "L7STS" };
+
+    /// <summary>Existing connections may continue.</summary>
+    internal bool IsUp => EffectiveAdmin != AdminState.Maint && IsHealthy && Successor is null;
+
+    /// <summary>The target is drained only because the host has announced its shutdown.</summary>
+    internal bool IsDrainedByShutdown =>
+        IsShuttingDown && Admin == AdminState.Ready && (Agent?.Admin ?? AdminState.Ready) == AdminState.Ready;
+
+    /// <summary>The host can be reached, and is a standby as far as dcp knows.</summary>
+    internal bool MayBeStandby => IsAvailable && ConsecutiveFailures == 0 && Role?.InRecovery != false;
+
+    /// <summary>The target may get new connections.</summary>
+    internal bool IsAvailable => IsUp && EffectiveAdmin == AdminState.Ready && ConfiguredWeight > 0 && !IsLagging;
+
+    /// <summary>The host's lag, if it is a standby.</summary>
+    internal LagState Lag { get; } = new();
+
+    /// <summary>The standby's lag is above max_lag, or unknown. Without a limit, it is no longer measured.</summary>
+    internal bool IsLagging => Lag.Status.IsExcluded && Entry.Lag is not null && Role is { InRecovery: true };
+
+    internal int MaxConn => Agent?.MaxConn ?? Entry.MaxConn;
+
+    internal bool HasCapacity => MaxConn == 0 || ActiveCount < MaxConn;
+
+    /// <summary>Weight without slow start.</summary>
+    internal double ConfiguredWeight => (WeightOverride ?? Entry.Weight) * (Agent?.WeightPercent ?? 100) / 100.0;
+
+    /// <summary>The current weight. After coming back, a target grows into its full weight.</summary>
+    internal double GetEffectiveWeight(TimeProvider clock, long now)
+    {
+        var slowStart = Entry.SlowStart;
+        if (RecoveredAt is not { } since || slowStart <= TimeSpan.Zero)
+            return ConfiguredWeight;
+        return ConfiguredWeight * Math.Clamp(clock.GetElapsedTime(since, now) / slowStart, SlowStartFloor, 1);
+    }
+
+    /// <summary>
+    /// The rank of the target; lower ones are preferred. The role counts most, then whether it could be reached
+    /// recently, then its distance.
+    /// </summary>
+    internal int GetRank(SessionAttrs requiredRole, long now)
+    {
+        const int failurePenalty = 16,
+            wrongRolePenalty = 2 * failurePenalty;
+        var rank = Distance + (AvoidUntil > now ? failurePenalty : 0);
+        if (requiredRole == SessionAttrs.Any || Role is not { } role)
+            return rank;
+        var hasRequiredRole =
+            requiredRole == SessionAttrs.PreferStandby ? role.InRecovery : role.Satisfies(requiredRole);
+        return hasRequiredRole ? rank : rank + wrongRolePenalty;
+    }
+
+    /// <summary>
+    /// Applies a changed configuration. True if the way of checking has changed. The results of earlier checks are kept
+    /// until there are new ones.
+    /// </summary>
+    internal bool Configure(TargetEntry entry)
+    {
+        var before = Entry;
+        Entry = entry;
+        if (before.Weight != entry.Weight)
+            WeightOverride = null;
+        if (before.Check == entry.Check)
+            return false;
+        Health = entry.Check.IsEnabled ? new HealthTracker(entry.Check, isDown: Health?.Report.IsUp == false) : null;
+        HidesTimeline = false;
+        IsReadOnlyByDefault = null;
+        if (entry.Check.AgentPort != before.Check.AgentPort)
+            Agent = null;
+        return true;
+    }
+
+    internal void Acquire(long order)
+    {
+        var active = Interlocked.Increment(ref _active);
+        if (active > Peak)
+            Peak = active;
+        ChosenCount++;
+        LastChosenOrder = order;
+        Volatile.Write(ref _chosenAt, _clock.GetTimestamp());
+        Rate.Increment();
+    }
+
+    /// <summary>Updates the times for up and down after a possible change.</summary>
+    internal void UpdateUptime() => Uptime.Update(IsUp, EffectiveAdmin);
+
+    /// <summary>Counts bytes. Any thread.</summary>
+    internal void RecordTraffic(long received, long sent)
+    {
+        Interlocked.Add(ref _received, received);
+        Interlocked.Add(ref _sent, sent);
+    }
+
+    internal void Release() => Interlocked.Decrement(ref _active);
+
+    private static ulong ComputeHashKey(string name, EndPoint? endPoint)
+    {
+        var hash = 14695981039346656037;
+        foreach (var c in $"{name} {endPoint}")
+            hash = (hash ^ c) * 1099511628211;
+        return hash;
+    }
+}

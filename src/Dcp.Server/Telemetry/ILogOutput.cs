@@ -1,0 +1,18 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Telemetry;
+
+/// <summary>Additional functions of a logger that writes to files.</summary>
+internal interface ILogOutput
+{
+    /// <summary>The list of problems, with lost log lines. Other parts of dcp add theirs.</summary>
+    Problems Problems { get; }
+
+    /// <summary>
+    /// Opens the log's file again, because it may have been moved. The old one is used until that succeeds.
+    /// </summary>
+    void Reopen();
+
+    /// <summary>Applies the log's level and destinations, which SET and RELOAD may change.</summary>
+    void Configure(PoolerSettings before, PoolerSettings now);
+}

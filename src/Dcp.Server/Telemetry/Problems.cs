@@ -1,0 +1,100 @@
+namespace Dcp.Server.Telemetry;
+
+/// <summary>
+/// The present and past problems on this host, for the console, the page and metrics. The log mentions each once, when
+/// it begins. Any thread.
+/// </summary>
+internal sealed class Problems(TimeProvider clock)
+{
+    /// <summary>Limit of past problems. The oldest ones are removed first.</summary>
+    private const int MaxPastProblems = 100;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(ProblemKind, string), Problem> _all = [];
+    private readonly long[] _counts = new long[Enum.GetValues<ProblemKind>().Length];
+
+    /// <summary>Present problems first, then the latest past ones.</summary>
+    internal IReadOnlyList<Problem> All
+    {
+        get
+        {
+            lock (_lock)
+                return
+                [
+                    .. _all
+                        .Values.OrderBy(problem => problem.Until is not null)
+                        .ThenByDescending(problem => problem.Since),
+                ];
+        }
+    }
+
+    /// <summary>
+    /// The number of occurrences of this kind since the start. For the log, the number of lost lines.
+    /// </summary>
+    internal long GetTotalCount(ProblemKind kind)
+    {
+        lock (_lock)
+            return _counts[(int)kind];
+    }
+
+    /// <summary>The problem exists now.</summary>
+    internal bool IsActive(ProblemKind kind, string subject)
+    {
+        lock (_lock)
+            return _all.TryGetValue((kind, subject), out var existing) && existing.Until is null;
+    }
+
+    /// <summary>The number of present problems of this kind.</summary>
+    internal int GetActiveCount(ProblemKind kind)
+    {
+        lock (_lock)
+            return _all.Values.Count(problem => problem.Kind == kind && problem.Until is null);
+    }
+
+    /// <summary>Notes an occurrence of a problem.</summary>
+    /// <param name="subject">The address, name or file that has the problem.</param>
+    /// <param name="advice">Sentences that follow the text and say what to do.</param>
+    /// <returns>True if the problem is new and should be logged.</returns>
+    internal bool Add(ProblemKind kind, string subject, string text, int count = 1, string? advice = null)
+    {
+        if (advice is not null)
+            text = $"{text} {advice}";
+        lock (_lock)
+        {
+            _counts[(int)kind] += count;
+            if (_all.TryGetValue((kind, subject), out var existing) && existing.Until is null)
+            {
+                _all[(kind, subject)] = existing with { Text = text, Advice = advice, Count = existing.Count + count };
+                return false;
+            }
+
+            if (existing is null && _all.Count >= MaxPastProblems)
+                EvictOldest();
+            _all[(kind, subject)] = new Problem(kind, subject, text, clock.GetUtcNow(), null, count)
+            {
+                Advice = advice,
+            };
+            return true;
+        }
+    }
+
+    /// <summary>Ends a problem.</summary>
+    /// <returns>False if there was none.</returns>
+    internal bool Resolve(ProblemKind kind, string subject)
+    {
+        lock (_lock)
+        {
+            if (!_all.TryGetValue((kind, subject), out var existing) || existing.Until is not null)
+                return false;
+            _all[(kind, subject)] = existing with { Until = clock.GetUtcNow() };
+            return true;
+        }
+    }
+
+    /// <summary>Forgets the oldest past problem. Present ones stay, however many there are.</summary>
+    private void EvictOldest()
+    {
+        if (_all.Values.Where(problem => problem.Until is not null).MinBy(problem => problem.Since) is { } oldest)
+            _all.Remove((oldest.Kind, oldest.Subject));
+    }
+}

@@ -1,0 +1,67 @@
+namespace Dcp.Server.Telemetry;
+
+/// <summary>
+/// Counts events and returns the number within the last second, as HAProxy does: those of the present second, and a
+/// part of the previous one's that depends on how much of it is within the last second. Any thread; no lock, no
+/// allocation.
+/// </summary>
+internal sealed class RateCounter(TimeProvider clock)
+{
+    /// <summary>The size of each of the two counts. A larger number of events in a second is cut off.</summary>
+    private const int Bits = 20;
+
+    private const long MaxCount = (1L << Bits) - 1;
+
+    /// <summary>
+    /// From the top: the number of the present second, the events of the previous one, and those of the present one. A
+    /// single word, so that all three change together.
+    /// </summary>
+    private long _state;
+    private long _peak;
+
+    /// <summary>The largest number of events in a second.</summary>
+    internal long Peak => Volatile.Read(ref _peak);
+
+    /// <summary>The number of events in the last second.</summary>
+    internal long PerSecond
+    {
+        get
+        {
+            var now = clock.GetTimestamp();
+            var state = AdvanceTo(Volatile.Read(ref _state), GetSecond(now));
+            var elapsedFraction = (double)(now % clock.TimestampFrequency) / clock.TimestampFrequency;
+            return (state & MaxCount) + (long)(((state >> Bits) & MaxCount) * (1 - elapsedFraction));
+        }
+    }
+
+    internal void Increment()
+    {
+        var second = GetSecond(clock.GetTimestamp());
+        while (true)
+        {
+            var before = Volatile.Read(ref _state);
+            var after = AdvanceTo(before, second);
+            if ((after & MaxCount) < MaxCount)
+                after++;
+            if (Interlocked.CompareExchange(ref _state, after, before) != before)
+                continue;
+            AtomicMax.Update(ref _peak, after & MaxCount);
+            return;
+        }
+    }
+
+    private long GetSecond(long now) => (now / clock.TimestampFrequency) & ((1L << (62 - (2 * Bits))) - 1);
+
+    /// <summary>The state in this second.</summary>
+    private static long AdvanceTo(long state, long second)
+    {
+        var last = state >> (2 * Bits);
+        if (last == second)
+            return state;
+
+        // A thread with a slightly older time counts in the newer second.
+        if (last == second + 1)
+            return state;
+        return (second << (2 * Bits)) | (last + 1 == second ? (state & MaxCount) << Bits : 0);
+    }
+}

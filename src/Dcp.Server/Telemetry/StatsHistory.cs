@@ -1,0 +1,54 @@
+namespace Dcp.Server.Telemetry;
+
+/// <summary>
+/// The stats of each database one and two periods ago. Averages begin at the older ones, so that they cover between
+/// one and two periods, as in PgBouncer. <see cref="Add"/> is for one thread, the rest for any.
+/// </summary>
+internal sealed class StatsHistory
+{
+    private readonly TimeProvider _clock;
+    private volatile Snapshot _older;
+    private Snapshot _newer;
+
+    internal StatsHistory(TimeProvider clock)
+    {
+        _clock = clock;
+        _older = _newer = new Snapshot(clock.GetTimestamp(), new Dictionary<string, long[]>());
+    }
+
+    /// <summary>A period has passed since the last snapshot.</summary>
+    internal bool IsDue(TimeSpan period) => _clock.GetElapsedTime(_newer.At) >= period;
+
+    /// <summary>Stores the present stats of all databases.</summary>
+    internal void Add(IReadOnlyDictionary<string, long[]> stats)
+    {
+        _older = _newer;
+        _newer = new Snapshot(_clock.GetTimestamp(), stats);
+    }
+
+    /// <summary>The averages of one database, from its present stats.</summary>
+    internal long[] Average(string database, long[] now)
+    {
+        var older = _older;
+        var before = older.Stats.TryGetValue(database, out var known) ? known : StatsValues.Empty;
+        return StatsValues.Average(now, before, _clock.GetElapsedTime(older.At));
+    }
+
+    /// <summary>The averages over several databases.</summary>
+    internal long[] Average(IReadOnlyDictionary<string, long[]> now)
+    {
+        var older = _older;
+        var sum = StatsValues.Empty;
+        var before = StatsValues.Empty;
+        foreach (var (database, stats) in now)
+        {
+            StatsValues.Add(sum, stats);
+            if (older.Stats.TryGetValue(database, out var known))
+                StatsValues.Add(before, known);
+        }
+
+        return StatsValues.Average(sum, before, _clock.GetElapsedTime(older.At));
+    }
+
+    private sealed record Snapshot(long At, IReadOnlyDictionary<string, long[]> Stats);
+}

@@ -1,0 +1,158 @@
+using System.Text.Json;
+using Dcp.Server.Admin;
+using Dcp.Server.Diagnostics;
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Web.Dashboard;
+
+/// <summary>
+/// The most important stats of the last hour, with a point every ten seconds. They are always recorded, so that the
+/// page can show when a problem began. Any thread.
+/// </summary>
+internal sealed class DashboardHistory : IDisposable
+{
+    internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private const int MaxPoints = 360;
+
+    /// <summary>Normal reasons for the end of a client's connection.</summary>
+    private static readonly HashSet<string> s_normalCloseReasons =
+    [
+        "client close request",
+        "client unexpected eof",
+        "successful cancel request",
+        "takeover",
+    ];
+
+    private readonly IPoolerControl _control;
+    private readonly TimeProvider _clock;
+    private readonly Lock _lock = new();
+    private readonly Queue<Point> _points = new(MaxPoints);
+    private readonly ITimer _timer;
+    private Totals _previous;
+
+    internal DashboardHistory(IPoolerControl control, TimeProvider clock)
+    {
+        _control = control;
+        _clock = clock;
+        _previous = ReadTotals();
+        _timer = clock.CreateTimer(_ => AddPoint(), null, Interval, Interval);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    /// <summary>Adds a point for the time since the last one.</summary>
+    internal void AddPoint()
+    {
+        lock (_lock)
+        {
+            var now = ReadTotals();
+            var seconds = Math.Max(1, (now.At - _previous.At).TotalSeconds);
+            LatencyStats latencies = new();
+            latencies.Add([.. now.Latencies.Zip(_previous.Latencies, (item, other) => Math.Max(0, item - other))], 0);
+            if (_points.Count == MaxPoints)
+                _points.Dequeue();
+            _points.Enqueue(
+                new Point(
+                    now.At,
+                    _control.Host.ClientCount,
+                    _control.Host.Pools.All.Sum(pool => pool.Snapshot().Waiting),
+                    Math.Max(0, now.Transactions - _previous.Transactions) / seconds,
+                    Math.Max(0, now.Rejected - _previous.Rejected),
+                    latencies.Quantile(0.5),
+                    latencies.Quantile(0.99),
+                    OldestUnfinished()
+                )
+            );
+            _previous = now;
+        }
+    }
+
+    /// <summary>Writes one JSON object: the names of the columns, and a row for each point.</summary>
+    internal byte[] Write() => JsonObjects.Write(Write);
+
+    private void Write(Utf8JsonWriter json)
+    {
+        json.WriteStartArray("columns");
+        foreach (
+            var name in (string[])["at", "clients", "waiting", "transactions", "refused", "p50", "p99", "unfinished"]
+        )
+            json.WriteStringValue(name);
+        json.WriteEndArray();
+        json.WriteStartArray("points");
+        lock (_lock)
+        {
+            foreach (var point in _points)
+                point.Write(json);
+        }
+
+        json.WriteEndArray();
+    }
+
+    private double OldestUnfinished() =>
+        _control
+            .Host.Pools.All.Select(PoolLoad.From)
+            .Select(load => (double)Math.Max(load.MaxWait, load.MaxRequestAge))
+            .DefaultIfEmpty()
+            .Max() / _control.Host.Reactors[0].Clock.TimestampFrequency;
+
+    private Totals ReadTotals()
+    {
+        long transactions = 0;
+        LatencyStats latencies = new();
+        foreach (var pool in _control.Host.Pools.All)
+        {
+            transactions += pool.CountersByReactor.Sum(counters => counters.Transactions);
+            latencies.Add([.. pool.GetLatencies(LatencyKind.Total).Counts], 0);
+        }
+
+        var rejected =
+            _control
+                .Host.Log.Closes.All.Where(entry =>
+                    entry.Side == CloseSide.Client && !s_normalCloseReasons.Contains(entry.Reason)
+                )
+                .Sum(entry => entry.Increment)
+            + _control.Frontends.All.Select(frontend => frontend.Snapshot()).Sum(found => found.Failed + found.Denied);
+        return new Totals(_clock.GetUtcNow(), transactions, rejected, latencies.Counts);
+    }
+
+    /// <summary>The values that only grow, at one moment.</summary>
+    private readonly record struct Totals(
+        DateTimeOffset At,
+        long Transactions,
+        long Rejected,
+        IReadOnlyList<long> Latencies
+    );
+
+    /// <param name="Rejected">The clients since the previous point that were refused or disconnected.</param>
+    /// <param name="Median">The median duration of transactions as clients see them, in seconds.</param>
+    /// <param name="P99">The duration that 99 % of the transactions did not exceed, in seconds.</param>
+    /// <param name="Unfinished">The age of the oldest request without an answer, in seconds. During a stall no
+    /// transaction ends, and this is the only latency there is.</param>
+    private readonly record struct Point(
+        DateTimeOffset At,
+        int Clients,
+        int Waiting,
+        double Transactions,
+        long Rejected,
+        double Median,
+        double P99,
+        double Unfinished
+    )
+    {
+        internal void Write(Utf8JsonWriter json)
+        {
+            json.WriteStartArray();
+            json.WriteNumberValue(At.ToUnixTimeMilliseconds());
+            json.WriteNumberValue(Clients);
+            json.WriteNumberValue(Waiting);
+            json.WriteNumberValue(Math.Round(Transactions, 1));
+            json.WriteNumberValue(Rejected);
+            json.WriteNumberValue(Median);
+            json.WriteNumberValue(P99);
+            json.WriteNumberValue(Math.Round(Unfinished, 3));
+            json.WriteEndArray();
+        }
+    }
+}

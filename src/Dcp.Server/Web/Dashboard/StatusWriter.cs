@@ -1,0 +1,136 @@
+using System.Text.Json;
+using Dcp.Server.Admin;
+using Dcp.Server.Config.Schema;
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Web.Dashboard;
+
+/// <summary>Writes the state of dcp as one JSON object on one line, for the page. Any thread.</summary>
+internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
+{
+    private readonly TargetStatusWriter _targets = new(control, clock);
+    private readonly ClusterStatusWriter _cluster = new(new ClusterPoller(control.Manager, control.Host.Log, clock));
+
+    internal byte[] Write() => JsonObjects.Write(Write);
+
+    private void Write(Utf8JsonWriter json)
+    {
+        var host = control.Host;
+        WriteProcess(json);
+        var pools = host
+            .Pools.All.OrderBy(pool => pool.Database.Name, StringComparer.Ordinal)
+            .ThenBy(pool => pool.User.Name, StringComparer.Ordinal);
+        json.WriteObjects("pools", pools, WritePool);
+        var databases = host.Registry.Databases.OrderBy(database => database.Name, StringComparer.Ordinal);
+        json.WriteObjects("databases", databases, WriteDatabase);
+        control.Diagnostics.Watch();
+        Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.Until is null)];
+        json.WriteStartArray("problems");
+        foreach (var problem in problems)
+            json.WriteStringValue(problem.Text);
+        json.WriteEndArray();
+        json.WriteObjects("diagnoses", problems.Where(problem => problem.Advice is not null), WriteDiagnosis);
+        _targets.Write(json);
+        _cluster.Write(json, control.Cluster);
+        json.WriteObjects("closes", host.Log.Closes.All, WriteClose);
+    }
+
+    private void WriteProcess(Utf8JsonWriter json)
+    {
+        var host = control.Host;
+        json.WriteString("version", control.Version);
+        json.WriteString("host", Environment.MachineName);
+        json.WriteString("transport", control.TransportName);
+        json.WriteNumber("reactors", host.Reactors.Count);
+        json.WriteNumber("now", clock.GetUtcNow().ToUnixTimeMilliseconds());
+        json.WriteNumber("started", control.StartedAt.ToUnixTimeMilliseconds());
+        json.WriteNumber("cpuSeconds", Environment.CpuUsage.TotalTime.TotalSeconds);
+        json.WriteNumber("memory", Environment.WorkingSet);
+        json.WriteString(
+            "state",
+            control.IsShuttingDown ? "shutting down"
+                : host.Pools.IsAllPaused ? "paused"
+                : host.Draining.IsEmpty ? "active"
+                : "draining"
+        );
+        json.WriteNumber("clients", host.ClientCount);
+        json.WriteNumber("maxClients", host.Settings.MaxClientConn);
+        json.WriteStartObject("buckets");
+        json.WriteNumber("first", LatencyBuckets.MinExponent);
+        json.WriteNumber("perDoubling", LatencyBuckets.PerDoubling);
+        json.WriteEndObject();
+    }
+
+    private void WritePool(Utf8JsonWriter json, Pool pool)
+    {
+        var snapshot = pool.Snapshot();
+        var sum = Counters.Sum(pool.CountersByReactor);
+        var wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
+        json.WriteString("database", pool.Database.Name);
+        json.WriteString("user", pool.User.Name);
+        json.WriteString("mode", ValueKinds.PoolMode.Format(pool.Settings.PoolMode));
+        json.WriteNumber("size", pool.Size);
+        json.WriteNumber("active", Math.Max(0, pool.ClientCount - snapshot.Waiting));
+        json.WriteNumber("waiting", snapshot.Waiting);
+        json.WriteNumber("maxWaitMs", Math.Round(Math.Max(0, wait.TotalMilliseconds), 1));
+        json.WriteStartObject("servers");
+        json.WriteNumber("active", snapshot.Active);
+        json.WriteNumber("idle", snapshot.Idle);
+        json.WriteNumber("used", snapshot.Used);
+        json.WriteNumber("tested", snapshot.Tested);
+        json.WriteNumber("login", snapshot.Login);
+        json.WriteNumber("canceled", snapshot.BeingCanceled);
+        json.WriteEndObject();
+        json.WriteNumber("transactions", sum.Transactions);
+        json.WriteNumber("queries", sum.Queries);
+        json.WriteNumber("received", sum.Received);
+        json.WriteNumber("sent", sum.Sent);
+        json.WriteNumber("questions", sum.StateProbes);
+        json.WriteNumber("cleanings", sum.Resets);
+        json.WriteNumber("restores", sum.Restores);
+        json.WriteNumber("ownAnswers", sum.LocalResponses);
+        json.WriteStartObject("latency");
+        foreach (var kind in Latencies.Kinds)
+            WriteLatency(json, kind, pool.GetLatencies(kind));
+        json.WriteEndObject();
+    }
+
+    /// <summary>Writes the non-empty buckets, as pairs of number and count.</summary>
+    private static void WriteLatency(Utf8JsonWriter json, LatencyKind kind, LatencyStats stats)
+    {
+        // This key was released without the underscore that the console has.
+        json.WriteStartArray(kind == LatencyKind.ServerLogin ? "serverlogin" : kind.ToLabel());
+        for (var i = 0; i < stats.Counts.Count; i++)
+        {
+            if (stats.Counts[i] == 0)
+                continue;
+            json.WriteNumberValue(i);
+            json.WriteNumberValue(stats.Counts[i]);
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static void WriteDiagnosis(Utf8JsonWriter json, Problem problem)
+    {
+        json.WriteString("kind", problem.Kind.ToLabel());
+        json.WriteString("subject", problem.Subject);
+        json.WriteString("text", problem.Text);
+        json.WriteString("advice", problem.Advice);
+    }
+
+    private static void WriteDatabase(Utf8JsonWriter json, Database database)
+    {
+        json.WriteString("name", database.Name);
+        json.WriteBoolean("paused", database.IsPaused);
+        json.WriteBoolean("disabled", database.IsDisabled);
+    }
+
+    private static void WriteClose(Utf8JsonWriter json, (CloseSide Side, string Reason, long Count) close)
+    {
+        json.WriteString("side", close.Side.ToLabel());
+        json.WriteString("reason", close.Reason);
+        json.WriteNumber("count", close.Count);
+    }
+}

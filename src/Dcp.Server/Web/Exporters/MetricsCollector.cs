@@ -1,0 +1,17 @@
+using Dcp.Server.Admin;
+
+namespace Dcp.Server.Web.Exporters;
+
+/// <summary>Reads every metric of the process. Any thread.</summary>
+internal static class MetricsCollector
+{
+    internal static IReadOnlyList<MetricFamily> Collect(IPoolerControl control, TimeProvider clock) =>
+        [
+            .. ProcessMetrics.Collect(control, clock),
+            .. ProblemMetrics.Collect(control.Host.Log.Problems),
+            .. SpanMetrics.Collect(control.Host.Spans),
+            .. PoolMetrics.Collect(control, clock),
+            .. TargetMetrics.Collect(control, clock),
+            .. HostMetrics.Collect(control.Host.Registry.HostLimits),
+        ];
+}

@@ -1,0 +1,235 @@
+using Dcp.Server.Admin;
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+using static Dcp.Server.Web.Exporters.MetricType;
+
+namespace Dcp.Server.Web.Exporters;
+
+/// <summary>
+/// The metrics of pools. OpenTelemetry's conventions for database clients call this a connection pool, named
+/// <c>database/user</c>. Metrics in these conventions have their names, and the others begin with <c>dcp</c>.
+/// </summary>
+internal static class PoolMetrics
+{
+    private static readonly Metric<PoolSample>[] s_all =
+    [
+        new(
+            "db.client.connection.count",
+            "{connection}",
+            UpDownCounter,
+            "Established server connections, idle or in use.",
+            ByLabel("db.client.connection.state", p =>
+                [("idle", p.Snapshot.Idle + p.Snapshot.Used), ("used", p.Snapshot.InUse)]
+            )
+        ),
+        new("db.client.connection.max", "{connection}", UpDownCounter, "Pool size; 0 is unlimited.", p => p.Pool.Size),
+        new("db.client.connection.idle.min", "{connection}", UpDownCounter, "min_pool_size.", p =>
+            p.Pool.Settings.MinServers
+        ),
+        new("db.client.connection.pending_requests", "{request}", UpDownCounter, "Clients in the wait queue.", p =>
+            p.Snapshot.Waiting
+        ),
+        new(
+            "dcp.server.count",
+            "{connection}",
+            UpDownCounter,
+            "Server connections by state.",
+            ByLabel("state", p =>
+                [
+                    ("active", p.Snapshot.Active),
+                    ("idle", p.Snapshot.Idle),
+                    ("used", p.Snapshot.Used),
+                    ("tested", p.Snapshot.Tested),
+                    ("login", p.Snapshot.Login),
+                    ("being_canceled", p.Snapshot.BeingCanceled),
+                    ("listening", p.Snapshot.Listening.Count),
+                ]
+            )
+        ),
+        new(
+            "dcp.pool.client.count",
+            "{connection}",
+            UpDownCounter,
+            "Logged-in clients by state.",
+            ByLabel("state", p =>
+                [("active", Math.Max(0, p.Pool.ClientCount - p.Snapshot.Waiting)), ("waiting", p.Snapshot.Waiting)]
+            )
+        ),
+        new("dcp.pool.wait.max", "s", Gauge, "Wait time of the oldest queued client.", p => p.MaxWait),
+        new("dcp.pool.paused", "", Gauge, "1 while the database is paused.", p => p.IsPaused ? 1 : 0),
+        new(
+            "dcp.pool.size.best",
+            "{connection}",
+            Gauge,
+            "Best size so far with automatic sizing. The current size is db.client.connection.max.",
+            p => p.Pool.AutoSizer?.Controller.Center
+        ),
+        new("dcp.pool.size.changes", "{change}", Counter, "Changes of the best size.", p =>
+            p.Pool.AutoSizer?.ChangeCount
+        ),
+        new(
+            "dcp.pool.size.pressure",
+            "1",
+            Gauge,
+            "Database load score: 1 or more means overloaded; 0 if not polled.",
+            p => p.Pool.AutoSizer?.Load.Pressure
+        ),
+        new("dcp.pool.assignments", "{lease}", Counter, "Server connection assignments.", p => p.Sum.ServerAssignments),
+        new("dcp.pool.transactions", "{transaction}", Counter, "Completed transactions.", p => p.Sum.Transactions),
+        new("dcp.pool.queries", "{query}", Counter, "Completed queries.", p => p.Sum.Queries),
+        new("dcp.pool.client.parses", "{message}", Counter, "Statements prepared by clients.", p => p.Sum.ClientParses),
+        new("dcp.pool.server.parses", "{message}", Counter, "Statements prepared on server connections.", p =>
+            p.Sum.ServerParses
+        ),
+        new("dcp.pool.binds", "{message}", Counter, "Executions of prepared statements.", p => p.Sum.Binds),
+        new("dcp.pool.client.logins", "{login}", Counter, "Client logins.", p => p.Sum.ClientLogins),
+        new(
+            "dcp.pool.serialization.retries",
+            "{statement}",
+            Counter,
+            "Statement retries after SQLSTATE 40001 (retry_serialization).",
+            p => p.Sum.Retries
+        ),
+        new("dcp.pool.serialization.recovered", "{statement}", Counter, "Statements that succeeded on retry.", p =>
+            p.Sum.RetriesSucceeded
+        ),
+        new(
+            "dcp.pool.serialization.exhausted",
+            "{statement}",
+            Counter,
+            "40001 errors returned to clients although the statement was retryable.",
+            p => p.Sum.RetriesExhausted
+        ),
+        new(
+            "dcp.pool.transaction.reruns",
+            "{transaction}",
+            Counter,
+            "Transaction retries after SQLSTATE 40001 (retry_transactions).",
+            p => p.Sum.TransactionRetries
+        ),
+        new("dcp.pool.transaction.recovered", "{transaction}", Counter, "Transactions committed on retry.", p =>
+            p.Sum.TransactionsRecovered
+        ),
+        new(
+            "dcp.pool.transaction.given_up",
+            "{transaction}",
+            Counter,
+            "Transactions that still failed with 40001.",
+            p => p.Sum.TransactionRetriesExhausted
+        ),
+        new(
+            "dcp.pool.sessions.moved",
+            "{session}",
+            Counter,
+            "Sessions moved off a server connection that was due to close (move_sessions).",
+            p => p.Sum.SessionsMigrated
+        ),
+        new("dcp.pool.sessions.kept", "{session}", Counter, "Sessions that could not be moved.", p =>
+            p.Sum.MigrationsFailed
+        ),
+        new(
+            "dcp.pool.reruns",
+            "{request}",
+            Counter,
+            "Requests retried on another connection because they never started (retry_drained).",
+            p => p.Sum.RequestRetries
+        ),
+        new("dcp.pool.state.questions", "{question}", Counter, "Session state queries sent by dcp.", p =>
+            p.Sum.StateProbes
+        ),
+        new("dcp.pool.state.cleanings", "{cleaning}", Counter, "Server connection resets.", p => p.Sum.Resets),
+        new("dcp.pool.state.restores", "{restore}", Counter, "Times that a client's settings were restored.", p =>
+            p.Sum.Restores
+        ),
+        new("dcp.pool.state.own_answers", "{request}", Counter, "Resets and SETs that dcp answered itself.", p =>
+            p.Sum.LocalResponses
+        ),
+        new(
+            "dcp.pool.listen.notifications",
+            "{notification}",
+            Counter,
+            "Notifications delivered to clients from the shared LISTEN connection.",
+            p => p.Sum.Notifications
+        ),
+        new("dcp.pool.received", "By", Counter, "Bytes from clients to servers.", p => p.Sum.Received),
+        new("dcp.pool.sent", "By", Counter, "Bytes from servers to clients.", p => p.Sum.Sent),
+        new(
+            "dcp.pool.listen.channels",
+            "{channel}",
+            Gauge,
+            "Client subscriptions to channels on the shared LISTEN connection.",
+            p => p.Sum.Subscriptions
+        ),
+        new(
+            "dcp.client.login.duration",
+            "s",
+            Histogram,
+            "Client login time, from connecting to ReadyForQuery.",
+            Of(LatencyKind.Login)
+        ),
+        new(
+            "db.client.connection.wait_time",
+            "s",
+            Histogram,
+            "Wait time for a server connection; 0 if one was idle.",
+            Of(LatencyKind.Wait)
+        ),
+        new(
+            "db.client.operation.duration",
+            "s",
+            Histogram,
+            "Query time on the server, until the response ends.",
+            Of(LatencyKind.Server)
+        ),
+        new(
+            "dcp.transaction.duration",
+            "s",
+            Histogram,
+            "Transaction time as seen by clients, including wait time.",
+            Of(LatencyKind.Total)
+        ),
+        new(
+            "db.client.connection.create_time",
+            "s",
+            Histogram,
+            "Time to open a server connection, including encryption and login.",
+            Of(LatencyKind.ServerLogin)
+        ),
+    ];
+
+    internal static IEnumerable<MetricFamily> Collect(IPoolerControl control, TimeProvider clock)
+    {
+        (PoolSample, (string, string)[])[] pools =
+        [
+            .. from pool in control.Host.Pools.All
+            let now = pool.Snapshot()
+            let wait = now.OldestWaitSince is { } since ? clock.GetElapsedTime(since).TotalSeconds : 0
+            let isPaused = pool.Database.IsPaused || control.Host.Pools.IsAllPaused
+            select (
+                new PoolSample(pool, now, Counters.Sum(pool.CountersByReactor), Math.Max(0, wait), isPaused),
+                new[]
+                {
+                    ("db.client.connection.pool.name", $"{pool.Database.Name}/{pool.User.Name}"),
+                    ("db.namespace", pool.Database.Name),
+                }
+            ),
+        ];
+        return s_all.Select(metric => metric.Collect(pools));
+    }
+
+    /// <summary>Several points of each pool, which a label tells apart.</summary>
+    private static Action<MetricFamily, PoolSample, (string, string)[]> ByLabel(
+        string label,
+        Func<PoolSample, (string Value, double Count)[]> getValues
+    ) =>
+        (family, pool, labels) =>
+        {
+            foreach (var (value, count) in getValues(pool))
+                family.Add(count, [.. labels, (label, value)]);
+        };
+
+    private static Action<MetricFamily, PoolSample, (string, string)[]> Of(LatencyKind kind) =>
+        (family, pool, labels) => family.Points.Add(new MetricPoint(labels, 0, pool.Pool.GetLatencies(kind)));
+
+    private sealed record PoolSample(Pool Pool, PoolSnapshot Snapshot, Counters Sum, double MaxWait, bool IsPaused);
+}

@@ -1,0 +1,92 @@
+using Dcp.Server.Admin;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Web.Exporters;
+
+/// <summary>The metrics of the whole process.</summary>
+internal static class ProcessMetrics
+{
+    internal static IEnumerable<MetricFamily> Collect(IPoolerControl control, TimeProvider clock)
+    {
+        var host = control.Host;
+        MetricFamily build = new("dcp.build.info", "", MetricType.Gauge, "Version and transport; always 1.");
+        build.Add(1, ("version", control.Version), ("transport", control.TransportName));
+        MetricFamily closed = new(
+            "dcp.connection.closed",
+            "{connection}",
+            MetricType.Counter,
+            "Closed connections by side and reason."
+        );
+        foreach (var (side, reason, count) in host.Log.Closes.All)
+            closed.Add(count, ("side", side.ToLabel()), ("reason", reason));
+        return
+        [
+            build,
+            CreateSingle(
+                "process.uptime",
+                "s",
+                MetricType.Gauge,
+                "Time since startup.",
+                (clock.GetUtcNow() - control.StartedAt).TotalSeconds
+            ),
+            CreateSingle(
+                "process.cpu.time",
+                "s",
+                MetricType.Counter,
+                "User and system CPU time.",
+                Environment.CpuUsage.TotalTime.TotalSeconds
+            ),
+            CreateSingle(
+                "process.memory.usage",
+                "By",
+                MetricType.UpDownCounter,
+                "Physical memory in use.",
+                Environment.WorkingSet
+            ),
+            CreateSingle(
+                "dcp.gc.pause.time",
+                "s",
+                MetricType.Counter,
+                "Time spent in garbage collection pauses.",
+                GC.GetTotalPauseDuration().TotalSeconds
+            ),
+            CreateSingle("dcp.reactor.count", "{thread}", MetricType.Gauge, "Event loops.", host.Reactors.Count),
+            CreateSingle(
+                "dcp.client.count",
+                "{connection}",
+                MetricType.UpDownCounter,
+                "Connected clients, including those logging in.",
+                host.ClientCount
+            ),
+            CreateSingle(
+                "dcp.client.limit",
+                "{connection}",
+                MetricType.Gauge,
+                "max_client_conn.",
+                host.Settings.MaxClientConn
+            ),
+            CreateSingle(
+                "dcp.paused",
+                "",
+                MetricType.Gauge,
+                "1 while all databases are paused.",
+                host.Pools.IsAllPaused ? 1 : 0
+            ),
+            CreateSingle(
+                "dcp.ready",
+                "",
+                MetricType.Gauge,
+                "1 while /ready reports ready.",
+                control.IsShuttingDown || host.NotReadyReason is not null ? 0 : 1
+            ),
+            closed,
+        ];
+    }
+
+    private static MetricFamily CreateSingle(string name, string unit, MetricType type, string help, double value)
+    {
+        MetricFamily family = new(name, unit, type, help);
+        family.Add(value);
+        return family;
+    }
+}

@@ -1,0 +1,136 @@
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Web.Exporters;
+
+/// <summary>
+/// Writes metrics as Prometheus' protobuf messages (<c>io.prometheus.client.MetricFamily</c>, delimited). Only this
+/// format has native histograms, with every bucket of the measurement, at schema 3. It also contains the buckets of the
+/// text format. Field numbers are those of client_model's metrics.proto.
+/// </summary>
+internal static class PrometheusProtobuf
+{
+    internal const string ContentType =
+        "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited";
+
+    private const ulong Counter = 0;
+    private const ulong Gauge = 1;
+    private const ulong Histogram = 4;
+
+    internal static byte[] Write(IEnumerable<MetricFamily> families)
+    {
+        ProtobufWriter all = new();
+        foreach (var family in families.Where(family => family.Points.Count > 0))
+        {
+            ProtobufWriter message = new();
+            message.WriteString(1, family.PrometheusName);
+            message.WriteString(2, family.Help);
+            message.WriteUInt64(
+                3,
+                family.Type switch
+                {
+                    MetricType.Counter => Counter,
+                    MetricType.Gauge or MetricType.UpDownCounter => Gauge,
+                    _ => Histogram,
+                }
+            );
+            foreach (var point in family.Points)
+                message.WriteMessage(4, EncodeMetric(family, point));
+            if (family.PrometheusUnit.Length > 0)
+                message.WriteString(5, family.PrometheusUnit);
+            all.WriteDelimited(message);
+        }
+
+        return all.Written.ToArray();
+    }
+
+    private static ProtobufWriter EncodeMetric(MetricFamily family, MetricPoint point)
+    {
+        ProtobufWriter metric = new();
+        foreach (var (name, value) in point.Labels)
+        {
+            ProtobufWriter label = new();
+            label.WriteString(1, PrometheusNames.Convert(name));
+            label.WriteString(2, value);
+            metric.WriteMessage(1, label);
+        }
+
+        if (point.Histogram is { } histogram)
+        {
+            metric.WriteMessage(7, EncodeHistogram(histogram));
+            return metric;
+        }
+
+        ProtobufWriter number = new();
+        number.WriteDouble(1, point.Value);
+        metric.WriteMessage(family.Type == MetricType.Counter ? 3 : 2, number);
+        return metric;
+    }
+
+    private static ProtobufWriter EncodeHistogram(LatencyStats stats)
+    {
+        ProtobufWriter histogram = new();
+        histogram.WriteUInt64(1, (ulong)stats.Count);
+        histogram.WriteDouble(2, stats.SumSeconds);
+        foreach (var bound in PrometheusExposition.Bounds)
+        {
+            ProtobufWriter bucket = new();
+            bucket.WriteUInt64(1, (ulong)stats.CountUpTo(bound));
+            bucket.WriteDouble(2, LatencyBuckets.Seconds(bound));
+            histogram.WriteMessage(3, bucket);
+        }
+
+        histogram.WriteSInt64(5, LatencyBuckets.Schema);
+
+        // Bucket 0 has all values up to the lowest bound, which Prometheus calls the zero bucket.
+        histogram.WriteDouble(6, LatencyBuckets.Seconds(0));
+        histogram.WriteUInt64(7, (ulong)stats.Counts[0]);
+        WriteSpans(histogram, stats);
+        return histogram;
+    }
+
+    /// <summary>
+    /// Writes runs of non-empty buckets, each with its distance from the previous one, and the counts as differences.
+    /// </summary>
+    private static void WriteSpans(ProtobufWriter histogram, LatencyStats stats)
+    {
+        const int firstIndex = LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling;
+        List<long> deltas = [];
+        long before = 0;
+        var last = 0;
+        var isFirst = true;
+        for (var i = 1; i < stats.Counts.Count; )
+        {
+            if (stats.Counts[i] == 0)
+            {
+                i++;
+                continue;
+            }
+
+            var start = i;
+            for (; i < stats.Counts.Count && stats.Counts[i] > 0; i++)
+            {
+                deltas.Add(stats.Counts[i] - before);
+                before = stats.Counts[i];
+            }
+
+            ProtobufWriter span = new();
+            span.WriteSInt64(1, isFirst ? firstIndex + start : start - last);
+            span.WriteUInt64(2, (ulong)(i - start));
+            histogram.WriteMessage(12, span);
+            last = i;
+            isFirst = false;
+        }
+
+        if (deltas.Count == 0)
+        {
+            // An empty span marks a native histogram without buckets.
+            ProtobufWriter span = new();
+            span.WriteSInt64(1, 0);
+            span.WriteUInt64(2, 0);
+            histogram.WriteMessage(12, span);
+            return;
+        }
+
+        histogram.WritePackedSigned(13, deltas);
+    }
+}

@@ -1,0 +1,84 @@
+using Dcp.Server.Admin;
+using Dcp.Server.Frontends;
+using Dcp.Server.Targets;
+using static Dcp.Server.Web.Exporters.MetricType;
+
+namespace Dcp.Server.Web.Exporters;
+
+/// <summary>The metrics of frontends, and of the targets of frontends and databases.</summary>
+internal static class TargetMetrics
+{
+    private static readonly Metric<FrontendSnapshot>[] s_frontendMetrics =
+    [
+        new("dcp.frontend.session.count", "{connection}", Gauge, "Current client connections.", f => f.Sessions),
+        new("dcp.frontend.session.limit", "{connection}", Gauge, "maxconn; 0 is unlimited.", f => f.Config.MaxConn),
+        new("dcp.frontend.queue.length", "{connection}", Gauge, "Clients waiting for a backend server.", f =>
+            f.Waiting
+        ),
+        new("dcp.frontend.sessions", "{connection}", Counter, "Total client connections.", f => f.Total),
+        new("dcp.frontend.received", "By", Counter, "Bytes from clients.", f => f.BytesReceived),
+        new("dcp.frontend.sent", "By", Counter, "Bytes to clients.", f => f.BytesSent),
+        new("dcp.frontend.denied", "{connection}", Counter, "Rejected clients.", f => f.Denied),
+        new("dcp.frontend.errors", "{connection}", Counter, "Clients that reached no server.", f => f.Failed),
+        new("dcp.frontend.retries", "{attempt}", Counter, "Connection retries.", f => f.Retries),
+    ];
+
+    private static readonly Metric<(TargetState Member, TimeProvider Clock)>[] s_targetMetrics =
+    [
+        new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Member.IsUp ? 1 : 0),
+        new("dcp.target.connection.count", "{connection}", Gauge, "Current connections to the target.", t =>
+            t.Member.ActiveCount
+        ),
+        new("dcp.target.weight", "", Gauge, "Effective weight, including slow start.", t =>
+            t.Member.GetEffectiveWeight(t.Clock, t.Clock.GetTimestamp())
+        ),
+        new("dcp.target.connections", "{connection}", Counter, "Connections assigned to the target.", t =>
+            t.Member.ChosenCount
+        ),
+        new("dcp.target.connect_errors", "{attempt}", Counter, "Failed connection attempts.", t =>
+            t.Member.ConnectErrors
+        ),
+        new("dcp.target.check.failures", "{check}", Counter, "Failed health checks.", t =>
+            t.Member.Health?.Report.Failures
+        ),
+        new("dcp.target.downs", "{event}", Counter, "Times that the target was marked down.", t =>
+            t.Member.Health?.Report.DownCount
+        ),
+        new("dcp.target.check.duration", "s", Gauge, "Duration of the last health check.", t =>
+            t.Member.Health?.Report.Last?.Duration.TotalSeconds
+        ),
+        new("dcp.target.lag", "s", Gauge, "Replication lag of the standby, if measured.", t =>
+            t.Member.Lag.Status.Lag?.TotalSeconds
+        ),
+    ];
+
+    internal static IEnumerable<MetricFamily> Collect(IPoolerControl control, TimeProvider clock)
+    {
+        (FrontendSnapshot, (string, string)[])[] frontends =
+        [
+            .. from frontend in control.Frontends.All
+            let now = frontend.Snapshot()
+            select (now, new[] { ("frontend", now.Config.Name) }),
+        ];
+        ((TargetState, TimeProvider), (string, string)[])[] targets =
+        [
+            .. from one in TargetSets.All(control)
+            from member in one.TrySet.Members
+            select (
+                (member, clock),
+                new[]
+                {
+                    ("kind", one.Kind),
+                    ("owner", one.TrySet.Name),
+                    ("target", member.Name),
+                    ("address", member.EndPoint?.ToString() ?? ""),
+                }
+            ),
+        ];
+        return
+        [
+            .. s_frontendMetrics.Select(metric => metric.Collect(frontends)),
+            .. s_targetMetrics.Select(metric => metric.Collect(targets)),
+        ];
+    }
+}

@@ -1,0 +1,96 @@
+namespace Dcp.Wire.Authentication;
+
+/// <summary>
+/// Unicode normalization form KC (Unicode Standard Annex 15) for code points in Unicode 3.2. Others stay unchanged.
+/// </summary>
+internal static class NfkcNormalizer
+{
+    // Hangul syllables are composed by arithmetic (The Unicode Standard, 3.12).
+    private const int SyllableBase = 0xAC00,
+        LeadBase = 0x1100,
+        VowelBase = 0x1161,
+        TrailBase = 0x11A7;
+    private const int LeadCount = 19,
+        VowelCount = 21,
+        TrailCount = 28,
+        SyllableCount = LeadCount * VowelCount * TrailCount;
+
+    public static List<int> Normalize(List<int> codes)
+    {
+        var tables = SaslPrepTables.Instance;
+        List<int> result = [];
+        foreach (var code in codes)
+            Decompose(tables, code, result);
+        ReorderMarks(tables, result);
+        return Compose(tables, result);
+    }
+
+    private static void Decompose(SaslPrepTables tables, int code, List<int> result)
+    {
+        var syllable = code - SyllableBase;
+        if (syllable is >= 0 and < SyllableCount)
+        {
+            result.Add(LeadBase + (syllable / (VowelCount * TrailCount)));
+            result.Add(VowelBase + (syllable % (VowelCount * TrailCount) / TrailCount));
+            if (syllable % TrailCount != 0)
+                result.Add(TrailBase + (syllable % TrailCount));
+            return;
+        }
+        if (tables.GetDecomposition(code) is { } parts)
+            result.AddRange(parts);
+        else
+            result.Add(code);
+    }
+
+    /// <summary>Sorts runs of combining marks by class, and keeps the order of equal ones.</summary>
+    private static void ReorderMarks(SaslPrepTables tables, List<int> codes)
+    {
+        for (var i = 1; i < codes.Count; i++)
+        {
+            var combiningClass = tables.GetCombiningClass(codes[i]);
+            for (
+                var j = i;
+                combiningClass != 0 && j > 0 && tables.GetCombiningClass(codes[j - 1]) > combiningClass;
+                j--
+            )
+                (codes[j - 1], codes[j]) = (codes[j], codes[j - 1]);
+        }
+    }
+
+    private static List<int> Compose(SaslPrepTables tables, List<int> codes)
+    {
+        List<int> result = [];
+        var starter = -1;
+        var lastClass = 0;
+        foreach (var code in codes)
+        {
+            var combiningClass = tables.GetCombiningClass(code);
+            var blocked = starter >= 0 && starter < result.Count - 1 && lastClass >= combiningClass;
+            var composed = starter >= 0 && !blocked ? ComposePair(tables, result[starter], code) : 0;
+            if (composed != 0)
+            {
+                result[starter] = composed;
+                continue;
+            }
+            if (combiningClass == 0)
+                starter = result.Count;
+            lastClass = combiningClass;
+            result.Add(code);
+        }
+        return result;
+    }
+
+    private static int ComposePair(SaslPrepTables tables, int first, int second)
+    {
+        if (first is >= LeadBase and < LeadBase + LeadCount && second is >= VowelBase and < VowelBase + VowelCount)
+            return SyllableBase + ((((first - LeadBase) * VowelCount) + (second - VowelBase)) * TrailCount);
+        var syllable = first - SyllableBase;
+        if (
+            syllable is >= 0 and < SyllableCount
+            && syllable % TrailCount == 0
+            && second is > TrailBase and < TrailBase + TrailCount
+        )
+            return first + (second - TrailBase);
+        return tables.GetComposition(first, second);
+    }
+}

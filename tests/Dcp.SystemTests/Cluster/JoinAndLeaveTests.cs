@@ -1,0 +1,240 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Cluster;
+
+/// <summary><c>dcp cluster</c> on the hosts of a lab, which are real members of a real cluster.</summary>
+[Trait("Category", "Tools")]
+public sealed class JoinAndLeaveTests : IDisposable
+{
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-members-").FullName;
+
+    [Fact]
+    public async Task A_host_leaves_and_joins_again_and_a_wrong_bundle_changes_nothing()
+    {
+        await using var lab = await LabScope.UpAsync();
+        var bundle = $"/run/dcp-lab/{lab.Name}/cluster.tar";
+
+        Assert.Contains(
+            "nothing changed",
+            (await lab.RunDcpAsync("ha1", "cluster", "apply", bundle)).EnsureSuccess().Output,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "are already running",
+            (await lab.RunDcpAsync("ha2", "cluster", "join", bundle)).EnsureSuccess().Output,
+            StringComparison.Ordinal
+        );
+        (await lab.RunDcpAsync("ha2", "cluster", "leave")).EnsureSuccess();
+        await lab.WaitForStatusAsync("ha1", status => status.Contains("ha2: offline", StringComparison.Ordinal));
+        (await lab.RunDcpAsync("ha2", "cluster", "join", bundle)).EnsureSuccess();
+        await lab.WaitUntilHealthyAsync();
+
+        // The address of the database's host, an interface that is not there, and another key.
+        await AssertJoinRejectedAsync(
+            lab,
+            1,
+            "10.77.0.200/24",
+            "is in use by 02:dc:00:00:00:c8, which is not a cluster node"
+        );
+        await AssertJoinRejectedAsync(lab, 1, "10.77.0.100/24 eth9", "this node has no interface 'eth9'; available:");
+        await AssertJoinRejectedAsync(lab, 3, "10.77.0.100/24", "this bundle cuts the node off from the others");
+        await lab.WaitUntilHealthyAsync();
+    }
+
+    [Fact]
+    public async Task A_running_cluster_gets_a_new_address_and_keeps_the_others_where_they_are()
+    {
+        await using var lab = await LabScope.UpAsync("--vips", "2");
+        var before = await lab.GetVipHoldersAsync();
+        var bundle = await CreateBundleAsync(
+            lab,
+            "10.77.0.100/24 eth0",
+            "vip = 10.77.0.101/24 eth0\nvip = 10.77.0.102/24 eth0\ndrain = 15s\n" + Fencing
+        );
+
+        var applied = await lab.RunDcpAsync("ha1", "cluster", "apply", bundle);
+
+        Assert.Contains("added vip3\n", applied.EnsureSuccess().Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("removed", applied.Output, StringComparison.Ordinal);
+        foreach (var host in (string[])["ha1", "ha2"])
+            await lab.WaitForStatusAsync(host, status => status.Contains("vip3", StringComparison.Ordinal));
+        Assert.Equal(before, await lab.GetVipHoldersAsync());
+        Assert.Contains(
+            "nothing changed",
+            (await lab.RunDcpAsync("ha2", "cluster", "apply", bundle)).EnsureSuccess().Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Maintenance_holds_everything_and_services_are_systemds_where_it_runs()
+    {
+        await using var lab = await LabScope.UpAsync();
+        var bundle = $"/run/dcp-lab/{lab.Name}/cluster.tar";
+        (await lab.RunDcpAsync("ha1", "cluster", "maintenance", "on")).EnsureSuccess();
+        await lab.WaitForStatusAsync("ha2", status => status.Contains("MAINTENANCE", StringComparison.Ordinal));
+        (await lab.RunDcpAsync("ha1", "cluster", "maintenance", "off")).EnsureSuccess();
+        await lab.WaitForStatusAsync("ha2", status => !status.Contains("MAINTENANCE", StringComparison.Ordinal));
+        await lab.WaitUntilHealthyAsync();
+
+        var holder = (await lab.GetVipHoldersAsync())["vip1"];
+        var other = holder == "ha1" ? "ha2" : "ha1";
+        (await lab.RunDcpAsync(holder, "cluster", "move", "vip1", other)).EnsureSuccess();
+        Assert.True(
+            (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == other,
+            (await lab.RunAsync("status")).Output
+        );
+        var nowhere = await lab.RunDcpAsync(holder, "cluster", "move", "vip1", "ha9");
+        Assert.Equal(1, nowhere.ExitCode);
+        Assert.Contains("unknown node 'ha9'; available: ha1, ha2", nowhere.Error, StringComparison.Ordinal);
+
+        // The lab's hosts have no systemd, so a script logs and executes the calls of systemctl.
+        var script = Path.Combine(_directory, "systemctl");
+        await File.WriteAllTextAsync(
+            script,
+            """
+            #!/bin/bash
+            echo "$*" >>/run/systemctl.log
+            end() { pid=$(pidof $1) && kill $pid && while kill -0 $pid 2>/dev/null; do sleep 0.1; done; true; }
+            case "$*" in
+                'restart corosync') end corosync; setsid corosync -f </dev/null >/dev/null 2>&1 & until corosync-cfgtool -s >/dev/null 2>&1; do sleep 0.1; done ;;
+                'stop pacemaker') end pacemakerd ;;
+                'start pacemaker') PCMK_logfacility=none PCMK_ipc_type=shared-mem setsid pacemakerd -f </dev/null >/dev/null 2>&1 & ;;
+                'disable --now pacemaker') end pacemakerd ;;
+                'disable --now corosync') end corosync ;;
+            esac
+            """,
+            TestContext.Current.CancellationToken
+        );
+        (
+            await lab.ExecAsync(
+                other,
+                "sh",
+                "-c",
+                $"mkdir -p /run/systemd/system && install -m 755 {script} /usr/sbin/systemctl"
+            )
+        ).EnsureSuccess();
+        (await lab.RunDcpAsync(other, "cluster", "leave")).EnsureSuccess();
+        (await lab.RunDcpAsync(other, "cluster", "join", bundle)).EnsureSuccess();
+        await lab.WaitUntilHealthyAsync();
+        Assert.Equal(
+            [
+                "disable --now pacemaker",
+                "disable --now corosync",
+                "stop pacemaker",
+                "enable corosync pacemaker",
+                "restart corosync",
+                "start pacemaker",
+            ],
+            (await lab.ExecAsync(other, "cat", "/run/systemctl.log"))
+                .EnsureSuccess()
+                .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+    }
+
+    [Fact]
+    public async Task A_failed_or_rejected_join_leaves_nothing_behind()
+    {
+        await using var lab = await LabScope.UpAsync();
+        var good = $"/run/dcp-lab/{lab.Name}/cluster.tar";
+        var damaged = Path.Combine(_directory, "damaged.tar");
+        var content = await File.ReadAllBytesAsync(good, TestContext.Current.CancellationToken);
+        content.AsSpan()[content.AsSpan().IndexOf("token: "u8) + 7]++;
+        await File.WriteAllBytesAsync(damaged, content, TestContext.Current.CancellationToken);
+        var rejected = await lab.RunDcpAsync("ha2", "cluster", "join", damaged);
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("is damaged", rejected.Error, StringComparison.Ordinal);
+
+        // Corosync that does not start: no file, and no daemon, is left of the attempt.
+        (await lab.RunDcpAsync("ha2", "cluster", "leave")).EnsureSuccess();
+        (
+            await lab.ExecAsync(
+                "ha2",
+                "sh",
+                "-c",
+                "printf '#!/bin/sh\nexit 1\n' >/run/corosync && chmod 755 /run/corosync && mount --bind /run/corosync /usr/sbin/corosync"
+            )
+        ).EnsureSuccess();
+        var failed = await lab.RunDcpAsync("ha2", "cluster", "join", good);
+        Assert.Equal(3, failed.ExitCode);
+        Assert.Equal(
+            "",
+            (
+                await lab.ExecAsync(
+                    "ha2",
+                    "sh",
+                    "-c",
+                    "ls /etc/corosync/corosync.conf /etc/corosync/authkey 2>/dev/null; pidof corosync pacemakerd"
+                )
+            ).Output
+        );
+        (await lab.ExecAsync("ha2", "umount", "/usr/sbin/corosync")).EnsureSuccess();
+        (await lab.RunDcpAsync("ha2", "cluster", "join", good)).EnsureSuccess();
+        await lab.WaitUntilHealthyAsync();
+
+        // A host that is missing is named at init, and a bundle's host that this one is not at join.
+        var (_, init) = await InitAsync(lab, "10.77.0.100/24 eth0", "node ha3 = 10.77.0.9\nfence = none");
+        Assert.Contains("ha3 (10.77.0.9) does not respond to ping", init.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("ha2 (", init.Error, StringComparison.Ordinal);
+        var nonMember = await lab.RunDcpAsync("client", "cluster", "join", good);
+        Assert.Equal(1, nonMember.ExitCode);
+        Assert.Contains(
+            "this host has none of the cluster's addresses: ha1 10.77.0.1; ha2 10.77.0.2",
+            nonMember.Error,
+            StringComparison.Ordinal
+        );
+
+        var foreign = await lab.RunDcpAsync(
+            "ha1",
+            "cluster",
+            "apply",
+            await CreateBundleAsync(lab, "10.77.0.100/24 eth0", "name = other\nfence = none")
+        );
+        Assert.Equal(1, foreign.ExitCode);
+        Assert.Contains("the bundle is for 'other'", foreign.Error, StringComparison.Ordinal);
+    }
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    private const string Fencing = """
+        fence ha1 = fence_dcp_lab ip=10.77.0.254 ipport=6230 plug=ha1
+        fence ha2 = fence_dcp_lab ip=10.77.0.254 ipport=6230 plug=ha2
+        """;
+
+    private async Task AssertJoinRejectedAsync(LabScope lab, int code, string vip, string message)
+    {
+        var result = await lab.RunDcpAsync("ha1", "cluster", "join", await CreateBundleAsync(lab, vip, "fence = none"));
+        Assert.Equal(code, result.ExitCode);
+        Assert.Contains(message, result.Error, StringComparison.Ordinal);
+    }
+
+    private async Task<string> CreateBundleAsync(LabScope lab, string vip, string extraLines) =>
+        (await InitAsync(lab, vip, extraLines)).Bundle;
+
+    private async Task<(string Bundle, ToolResult Init)> InitAsync(LabScope lab, string vip, string extraLines)
+    {
+        var config = Path.Combine(_directory, $"{Guid.NewGuid():N}.ini");
+        await File.WriteAllTextAsync(
+            config,
+            $"""
+            [databases]
+            app = host=10.77.0.200 port=5432 user=app
+            [pgbouncer]
+            listen_addr = *
+            listen_port = 6432
+            unix_socket_dir = /run/dcp
+            auth_type = any
+            logfile = /var/log/dcp.log
+            [cluster]
+            name = {lab.Name}
+            node ha1 = 10.77.0.1
+            node ha2 = 10.77.0.2
+            token = {LabScope.LongTokenTimeout}ms
+            vip = {vip}
+            {extraLines}
+            """
+        );
+        var bundle = Path.ChangeExtension(config, "tar");
+        return (bundle, (await lab.RunDcpAsync("ha1", "cluster", "init", config, "-o", bundle)).EnsureSuccess());
+    }
+}

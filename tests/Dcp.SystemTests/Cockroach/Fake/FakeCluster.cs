@@ -1,0 +1,135 @@
+using System.Buffers.Binary;
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Cockroach.Fake;
+
+/// <summary>
+/// A fake for a CockroachDB cluster: several nodes in front of one real PostgreSQL, which imitate CockroachDB's
+/// protocol, health endpoint, drain and metrics according to its documentation and source. Results that were found with
+/// it must say so. SQL is PostgreSQL's, except for <see cref="FakeStatementRewriter"/>, <see cref="FakeSettings"/> and
+/// <see cref="FakeTransactions"/>. Nodes are on 127.0.0.11 and up, all on the same two ports.
+/// </summary>
+internal sealed class FakeCluster : IDisposable
+{
+    private const int CancelCode = 80877102;
+    private const int FirstAddress = 11;
+
+    private readonly ConcurrentDictionary<ulong, (FakeNode Node, FakeSession Session)> _keys = new();
+    private readonly List<FakeNode> _nodes = [];
+
+    /// <summary>Connections to PostgreSQL whose sessions are on their way from one node to another.</summary>
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<Socket>> _migrations = new();
+
+    internal FakeCluster(int databasePort, FakeClusterOptions? options = null)
+    {
+        DatabasePort = databasePort;
+        Options = options ?? new FakeClusterOptions();
+        Version = new FakeVersion(Options.Version);
+        RetryRate = Options.RetryRate;
+        for (var i = 0; i < Options.Nodes; i++)
+            AddNode();
+    }
+
+    internal FakeClusterOptions Options { get; }
+
+    internal FakeVersion Version { get; }
+
+    /// <summary>PostgreSQL's port.</summary>
+    internal int DatabasePort { get; }
+
+    internal int Port { get; } = Ports.Reserve();
+
+    internal int HttpPort { get; } = Ports.Reserve();
+
+    internal IReadOnlyList<FakeNode> Nodes => _nodes;
+
+    /// <summary>The SQL address of the first node.</summary>
+    internal IPEndPoint Address => new(_nodes[0].Address, Port);
+
+    /// <summary>The nodes' addresses as dcp's configuration has them.</summary>
+    internal string Hosts => string.Join(',', _nodes.Select(node => node.Address));
+
+    /// <summary>
+    /// Options for a pool's entry: the nodes' addresses, and those of their health checks. Time limits are long, so
+    /// that a busy test process does not make a node look dead.
+    /// </summary>
+    internal string Entry =>
+        $"host={Hosts} port={Port} flavor=cockroachdb check=http://:{HttpPort}/health?ready=1 check_timeout=30s";
+
+    /// <summary>May be changed at any time.</summary>
+    internal double RetryRate { get; set; }
+
+    /// <summary>Cancel requests that came to another node than the one that had to carry them out.</summary>
+    internal int ForwardedCancels => Volatile.Read(ref _forwardedCancels);
+
+    private int _forwardedCancels;
+
+    /// <summary>A further node, which runs.</summary>
+    internal FakeNode AddNode()
+    {
+        var id = _nodes.Count + 1;
+        var locality = Options.Localities[Math.Min(id, Options.Localities.Count) - 1];
+        FakeNode node = new(this, id, new IPAddress([127, 0, 0, (byte)(FirstAddress + _nodes.Count)]), locality);
+        node.Start();
+        _nodes.Add(node);
+        return node;
+    }
+
+    public void Dispose()
+    {
+        foreach (var node in _nodes)
+            node.Kill();
+        foreach (var migration in _migrations.Values.Where(migration => migration.Task.IsCompletedSuccessfully))
+            migration.Task.Result.Dispose();
+    }
+
+    /// <summary>The session behind this connection has been given away under a name.</summary>
+    internal void ExportSession(string name, Socket server) => GetMigration(name).TrySetResult(server);
+
+    /// <summary>The session of this name arrives; it may still be leaving.</summary>
+    internal async Task<Socket> ImportSessionAsync(string name)
+    {
+        var server = await GetMigration(name).Task;
+        _migrations.TryRemove(name, out _);
+        return server;
+    }
+
+    private TaskCompletionSource<Socket> GetMigration(string name) =>
+        _migrations.GetOrAdd(name, _ => new TaskCompletionSource<Socket>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        ));
+
+    internal ulong Register(FakeNode node, FakeSession session)
+    {
+        ulong key;
+        do key = FakeCancelKey.Create(node.Id);
+        while (!_keys.TryAdd(key, (node, session)));
+        return key;
+    }
+
+    internal void Unregister(FakeSession session) => _keys.TryRemove(session.Key, out _);
+
+    /// <summary>Any node passes a request on to the one whose id is in the key.</summary>
+    internal async Task CancelAsync(FakeNode receiver, ulong key)
+    {
+        var owner = _nodes.Find(node => node.Id == FakeCancelKey.GetNodeId(key));
+        if (
+            owner is null
+            || owner.Phase == FakeNodePhase.Down
+            || !_keys.TryGetValue(key, out (FakeNode, FakeSession Session) found)
+        )
+            return;
+        if (!ReferenceEquals(owner, receiver))
+            Interlocked.Increment(ref _forwardedCancels);
+        var body = new byte[4 + found.Session.ServerKey.Length];
+        BinaryPrimitives.WriteInt32BigEndian(body, CancelCode);
+        found.Session.ServerKey.CopyTo(body, 4);
+        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, DatabasePort);
+        await socket.SendAsync(FakeMessages.Packet(body), SocketFlags.None);
+        await socket.ReceiveAsync(new byte[1], SocketFlags.None);
+    }
+}

@@ -1,0 +1,348 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+
+namespace Dcp.SystemTests.Cockroach.Fake;
+
+/// <summary>
+/// One connection to a node, passed on to PostgreSQL message by message. It knows when it is idle, so that a drain can
+/// close it as CockroachDB would: nothing that arrives after that is carried out.
+/// </summary>
+internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
+{
+    private const int SslRequest = 80877103;
+    private const int GssRequest = 80877104;
+    private const int CancelCode = 80877102;
+
+    private readonly CancellationTokenSource _migrationCancellation = new();
+    private Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly FakeFrameReader _fromClient = new(client);
+    private readonly FakeStatementRewriter _statements = new(node);
+    private readonly FakeTransactions _transactions = new(node.Cluster.Version);
+    private readonly SemaphoreSlim _toClient = new(1, 1);
+    private readonly Lock _lock = new();
+    private readonly TaskCompletionSource _isClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource? _responseSignal;
+    private int _pendingResponses;
+    private char _status = 'I';
+    private bool _isClosing;
+    private bool _isServing;
+
+    /// <summary>The cancel key of the PostgreSQL session behind this one.</summary>
+    internal byte[] ServerKey { get; private set; } = [];
+
+    internal ulong Key { get; private set; }
+
+    internal bool IsServing => Volatile.Read(ref _isServing);
+
+    internal bool IsInTransaction => _status != 'I';
+
+    internal bool IsActive => Volatile.Read(ref _pendingResponses) > 0;
+
+    internal async Task RunAsync()
+    {
+        try
+        {
+            if (!await LogInAsync())
+                return;
+            var fromServer = RelayFromServerAsync();
+            await Task.WhenAny(RelayFromClientAsync(), fromServer);
+            if (_statements.ExportedSession is { } name)
+            {
+                await _migrationCancellation.CancelAsync();
+                await fromServer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                node.Cluster.ExportSession(name, _server);
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // Cut off by one side or the other: both are closed now.
+        }
+        finally
+        {
+            Dispose();
+        }
+    }
+
+    /// <summary>Closes it if it is idle, with the words of a node that shuts down. False: it is in use.</summary>
+    internal async Task<bool> CloseIfIdleAsync()
+    {
+        lock (_lock)
+        {
+            if (_pendingResponses > 0 || _status != 'I')
+                return false;
+            if (_isClosing)
+                return true;
+            _isClosing = true;
+        }
+
+        try
+        {
+            await RejectAsync("57P01", "server is shutting down", "ERROR");
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The client has left in the same moment.
+        }
+        finally
+        {
+            _isClosed.TrySetResult();
+        }
+
+        return true;
+    }
+
+    /// <summary>As when the process is killed: reset, whatever is on its way. True: a transaction was.</summary>
+    internal bool Abort()
+    {
+        bool wasInUse;
+        lock (_lock)
+        {
+            wasInUse = IsServing && (_pendingResponses > 0 || _status != 'I');
+            _isClosing = true;
+        }
+
+        try
+        {
+            client.LingerState = new LingerOption(true, 0);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // It has ended already.
+            wasInUse = false;
+        }
+
+        Dispose();
+        return wasInUse;
+    }
+
+    public void Dispose()
+    {
+        _isClosed.TrySetResult();
+        client.Dispose();
+        if (_statements.ExportedSession is null)
+            _server.Dispose();
+    }
+
+    /// <summary>False: the connection is over.</summary>
+    private async Task<bool> LogInAsync()
+    {
+        while (true)
+        {
+            if (await _fromClient.ReadStartupAsync() is not { } packet)
+                return false;
+            switch (BinaryPrimitives.ReadInt32BigEndian(packet))
+            {
+                case SslRequest or GssRequest:
+                    await client.SendAsync("N"u8.ToArray(), SocketFlags.None);
+                    continue;
+                case CancelCode:
+                    // CockroachDB closes the connection first and passes the request on then.
+                    client.Dispose();
+                    await node.Cluster.CancelAsync(node, BinaryPrimitives.ReadUInt64BigEndian(packet.AsSpan(4)));
+                    return false;
+            }
+
+            if (node.Phase >= FakeNodePhase.Rejecting)
+                return await RejectAsync("57P01", "server is not accepting clients, try another node");
+            var (startup, state, rejected) = FakeStartupRouter.Route(packet, node.Cluster);
+            if (startup is null)
+                return await RejectAsync(state, rejected);
+            await _server.ConnectAsync(IPAddress.Loopback, node.Cluster.DatabasePort);
+            await _server.SendAsync(startup, SocketFlags.None);
+            node.Metrics.RecordConnection();
+            return true;
+        }
+    }
+
+    private async Task<bool> RejectAsync(string state, string message, string severity = "FATAL")
+    {
+        node.Metrics.RecordRejection();
+        await SendToClientAsync(FakeMessages.Error(severity, state, message));
+        client.Shutdown(SocketShutdown.Both);
+        Dispose();
+        return false;
+    }
+
+    private async Task RelayFromClientAsync()
+    {
+        ArrayBufferWriter<byte> output = new();
+        do
+        {
+            while (_fromClient.TryNext(out var type, out var message))
+            {
+                // One request at a time, but the data of a COPY belongs to its request.
+                if (type is not ('d' or 'c' or 'f') && _responseSignal is { Task.IsCompleted: false } responseSignal)
+                {
+                    await SendToServerAsync(output);
+                    await Task.WhenAny(responseSignal.Task, _isClosed.Task);
+                }
+
+                if (!TryForward(type, message, output))
+                {
+                    // Further messages are not executed. Returning now would close the connection before the shutdown
+                    // message is sent.
+                    await _isClosed.Task;
+                    return;
+                }
+            }
+
+            await SendToServerAsync(output);
+        } while (await _fromClient.ReceiveAsync());
+    }
+
+    private bool TryForward(char type, ReadOnlyMemory<byte> message, ArrayBufferWriter<byte> output)
+    {
+        lock (_lock)
+        {
+            if (_isClosing || _isClosed.Task.IsCompleted)
+                return false;
+
+            // Query, Sync and FunctionCall are each answered by a ReadyForQuery.
+            if (IsServing && type is 'Q' or 'S' or 'F')
+            {
+                _pendingResponses++;
+                _responseSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            }
+
+            // The transferred session continues on another node.
+            if (type != 'X' || _statements.ExportedSession is null)
+                _transactions.Forward(_statements.Rewrite(type, message).Span, output);
+
+            return true;
+        }
+    }
+
+    private async Task SendToServerAsync(ArrayBufferWriter<byte> output)
+    {
+        if (_statements.ImportedSession is { } name)
+        {
+            _statements.ImportedSession = null;
+            var previousServer = _server;
+            _server = await node.Cluster.ImportSessionAsync(name);
+            previousServer.Dispose();
+        }
+
+        if (output.WrittenCount > 0)
+            await _server.SendAsync(output.WrittenMemory, SocketFlags.None);
+
+        output.Clear();
+    }
+
+    private async Task RelayFromServerAsync()
+    {
+        while (true)
+        {
+            var server = _server;
+            try
+            {
+                await RelayFromServerAsync(new FakeFrameReader(server));
+            }
+            catch (Exception e)
+                when (!ReferenceEquals(server, _server) && e is SocketException or ObjectDisposedException)
+            {
+                // Another session has taken the place of this one.
+            }
+
+            if (ReferenceEquals(server, _server))
+                return;
+        }
+    }
+
+    private async Task RelayFromServerAsync(FakeFrameReader frames)
+    {
+        ArrayBufferWriter<byte> output = new();
+        while (await frames.ReceiveAsync(_migrationCancellation.Token))
+        {
+            // A shutdown error must not overtake the response that has made the session idle.
+            await _toClient.WaitAsync();
+            try
+            {
+                output.Clear();
+                while (frames.TryNext(out var type, out var message))
+                {
+                    if (ForwardResponse(type, message, output) is { } repair)
+                        await _server.SendAsync(FakeMessages.Create('Q', repair), SocketFlags.None);
+                }
+
+                if (output.WrittenCount > 0)
+                    await client.SendAsync(output.WrittenMemory, SocketFlags.None);
+            }
+            finally
+            {
+                _toClient.Release();
+            }
+
+            // A node that drains sends its shutdown error together with the end of a transaction.
+            if (node.Phase == FakeNodePhase.Closing && await CloseIfIdleAsync())
+            {
+                await _isClosed.Task;
+                return;
+            }
+        }
+    }
+
+    /// <summary>Writes PostgreSQL's message for the client. Returns a query that must run first, or null.</summary>
+    private string? ForwardResponse(char type, Memory<byte> message, ArrayBufferWriter<byte> output)
+    {
+        lock (_lock)
+        {
+            if (type == 'Z')
+            {
+                if (_transactions.OnReady((char)message.Span[5], out var reports) is { } repair)
+                    return repair;
+
+                foreach (var report in reports)
+                    output.Write(Rewrite('S', report).Span);
+            }
+
+            if (type == 'Z' || _transactions.ShouldForward(message.Span))
+                output.Write(Rewrite(type, message).Span);
+
+            return null;
+        }
+    }
+
+    private ReadOnlyMemory<byte> Rewrite(char type, Memory<byte> message)
+    {
+        switch (type)
+        {
+            case 'S' when !IsServing:
+                return FakeParameters.RewriteAtLogin(message, node.Cluster.Version);
+            case 'S':
+                return FakeParameters.IsReportedOnChange(FakeMessages.ReadText(message.Span, 5)) ? message : default;
+            case 'K':
+                ServerKey = message[5..].ToArray();
+                Key = node.Cluster.Register(node, this);
+                var key = new byte[8];
+                BinaryPrimitives.WriteUInt64BigEndian(key, Key);
+                return (byte[])
+                    [.. FakeParameters.CreateExtraReports(node.Cluster.Version), .. FakeMessages.Create('K', key)];
+            case 'E':
+                return _statements.RewriteError(message);
+            case 'Z':
+                _status = (char)message.Span[5];
+                if (IsServing)
+                    _pendingResponses--;
+                _isServing = true;
+                _responseSignal?.TrySetResult();
+                break;
+        }
+
+        return message;
+    }
+
+    private async Task SendToClientAsync(ReadOnlyMemory<byte> bytes)
+    {
+        await _toClient.WaitAsync();
+        try
+        {
+            await client.SendAsync(bytes, SocketFlags.None);
+        }
+        finally
+        {
+            _toClient.Release();
+        }
+    }
+}

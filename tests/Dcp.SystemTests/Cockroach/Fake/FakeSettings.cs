@@ -1,0 +1,201 @@
+using System.Text.RegularExpressions;
+
+namespace Dcp.SystemTests.Cockroach.Fake;
+
+/// <summary>
+/// Imitates the settings of a CockroachDB session (its vars.go) on PostgreSQL: those that only CockroachDB has become
+/// custom ones, and those that only PostgreSQL has are refused.
+/// </summary>
+internal static partial class FakeSettings
+{
+    private const string Prefix = "crdb.";
+
+    /// <summary>Prefix for the names of the values that a RESET restores.</summary>
+    private const string ResetValuePrefix = "crdb_reset.";
+
+    /// <summary>Prefix that makes a name unknown, so that PostgreSQL returns its error for that.</summary>
+    private const string UnknownPrefix = "dcp_unknown_";
+
+    internal const string FollowerReads = "default_transaction_use_follower_reads";
+    internal const string UnsafeInternals = "allow_unsafe_internals";
+    internal const string TemporaryTables = "experimental_enable_temp_tables";
+
+    /// <summary>Only CockroachDB has them: name, default, and whether pg_settings leaves them out.</summary>
+    private static readonly (string Name, string Default, bool IsHidden)[] s_cockroachOnly =
+    [
+        (FollowerReads, "off", false),
+        (TemporaryTables, "off", false),
+        ("default_transaction_quality_of_service", "regular", false),
+        ("default_transaction_priority", "normal", false),
+        ("prepared_statements_cache_size", "0 B", false),
+        ("allow_prepare_as_opt_plan", "off", true),
+        ("tracing", "off", true),
+    ];
+
+    /// <summary>Those of PostgreSQL that CockroachDB knows too.</summary>
+    private static readonly HashSet<string> s_shared = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "application_name",
+        "bytea_output",
+        "client_encoding",
+        "client_min_messages",
+        "datestyle",
+        "default_transaction_isolation",
+        "default_transaction_read_only",
+        "extra_float_digits",
+        "idle_in_transaction_session_timeout",
+        "idle_session_timeout",
+        "intervalstyle",
+        "lock_timeout",
+        "role",
+        "row_security",
+        "search_path",
+        "server_version",
+        "server_version_num",
+        "session_authorization",
+        "standard_conforming_strings",
+        "statement_timeout",
+        "synchronous_commit",
+        "timezone",
+        "transaction_isolation",
+        "transaction_read_only",
+    };
+
+    /// <summary>Not names of settings, where one could be.</summary>
+    private static readonly HashSet<string> s_keywords = new(StringComparer.OrdinalIgnoreCase)
+    {
+        "all",
+        "transaction",
+        "session",
+        "local",
+        "time",
+        "cluster",
+        "names",
+        "authorization",
+        "characteristics",
+        "locality",
+        "transfer",
+    };
+
+    private static IEnumerable<(string Name, string Default, bool IsHidden)> GetCockroachOnly(FakeVersion version) =>
+        version.HasUnsafeInternalsSetting
+            ? s_cockroachOnly.Append((UnsafeInternals, version.RestrictsInternals ? "off" : "on", false))
+            : s_cockroachOnly;
+
+    /// <summary>Startup options that define all of them, with the values that the client has requested.</summary>
+    internal static string FormatOptions(FakeVersion version, IReadOnlyDictionary<string, string> requested) =>
+        string.Join(
+            ' ',
+            GetCockroachOnly(version)
+                .Select(setting =>
+                    (setting.Name, Value: Escape(requested.GetValueOrDefault(setting.Name, setting.Default)))
+                )
+                .Select(setting =>
+                    $"-c {Prefix}{setting.Name}={setting.Value} -c {ResetValuePrefix}{setting.Name}={setting.Value}"
+                )
+                // The past cannot be changed.
+                .Append(requested.GetValueOrDefault(FollowerReads) == "on" ? "-c default_transaction_read_only=on" : "")
+        );
+
+    /// <summary>A parameter of a startup packet that CockroachDB passes over, with a line in its log.</summary>
+    internal static bool IsForPostgres(string name) =>
+        name.Contains('.', StringComparison.Ordinal) || s_shared.Contains(name);
+
+    internal static bool IsCockroachOnly(FakeVersion version, string name) =>
+        GetCockroachOnly(version).Any(setting => setting.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Translates the names for PostgreSQL, and the lists in which CockroachDB has other content.</summary>
+    internal static string Rewrite(FakeVersion version, string sql)
+    {
+        sql = VerbRegex()
+            .Replace(sql, match => match.Groups["head"].Value + TranslateName(version, match.Groups["name"].Value));
+        sql = QuotedRegex()
+            .Replace(sql, match =>
+                IsCockroachOnly(version, match.Groups["name"].Value)
+                    ? $"({match.Groups["lead"].Value}'{Prefix}{match.Groups["name"].Value}'"
+                    : match.Value
+            );
+        sql = BoundNameRegex().Replace(sql, match => TranslateParameter(version, match.Value));
+        if (sql.Contains("pg_settings", StringComparison.Ordinal))
+            sql = SettingsListRegex()
+                .Replace(
+                    sql.Replace("pg_catalog.current_setting(name)", "shown", StringComparison.Ordinal),
+                    BuildSettingsView(version)
+                );
+        return PreparedRegex().Replace(sql, PreparedList);
+    }
+
+    /// <summary>PostgreSQL's error for an unknown setting, with the name that the client used.</summary>
+    internal static string RestoreName(string error) => error.Replace(UnknownPrefix, "", StringComparison.Ordinal);
+
+    /// <summary>An expression that translates a name in a parameter. Only SET knows tracing.</summary>
+    private static string TranslateParameter(FakeVersion version, string parameter)
+    {
+        var names = string.Join(
+            ',',
+            GetCockroachOnly(version).Select(setting => setting.Name).Where(name => name != "tracing")
+        );
+        return $"CASE WHEN {parameter}::text = ANY('{{{names}}}') THEN '{Prefix}' ELSE '' END || {parameter}";
+    }
+
+    private static string TranslateName(FakeVersion version, string name)
+    {
+        var bare = name.Trim('"');
+        if (IsCockroachOnly(version, bare))
+            return Prefix + bare;
+        return s_shared.Contains(bare) || s_keywords.Contains(bare) || bare.Contains('.', StringComparison.Ordinal)
+            ? name
+            : UnknownPrefix + bare;
+    }
+
+    /// <summary>
+    /// pg_settings leaves out hidden and custom settings, and has some that tell of the running transaction
+    /// (pg_catalog.go, vars.go).
+    /// </summary>
+    private static string BuildSettingsView(FakeVersion version)
+    {
+        var reset = version.HasTwoTimeoutFormats
+            ? "CASE WHEN name LIKE '%timeout' AND reset_val='0' THEN '0s' ELSE reset_val END"
+            : "reset_val";
+        var setting = string.Concat(
+            GetCockroachOnly(version)
+                .Where(setting => !setting.IsHidden)
+                .Select(setting =>
+                    $" UNION ALL SELECT '{setting.Name}',current_setting('{Prefix}{setting.Name}'),current_setting('{Prefix}{setting.Name}'),current_setting('{ResetValuePrefix}{setting.Name}'),'user'"
+                )
+        );
+        if (version.ListsBackoff)
+            setting += " UNION ALL SELECT 'initial_retry_backoff_for_read_committed','2','2','2ms','user'";
+        return $"(SELECT name,setting,pg_catalog.current_setting(name) AS shown,{reset} AS reset_val,'user' AS context FROM pg_catalog.pg_settings"
+            + $" WHERE lower(name) IN ({string.Join(',', s_shared.Select(name => $"'{name}'"))}) AND name NOT IN ('transaction_read_only')"
+            + $" UNION ALL SELECT 'transaction_read_only',current_setting('{Prefix}{FollowerReads}'),current_setting('{Prefix}{FollowerReads}'),'off','user'"
+            + $"{setting}) AS pg_settings";
+    }
+
+    /// <summary>
+    /// CockroachDB reformats the text of a PREPARE, and writes its name without quotes (pg_catalog.go).
+    /// </summary>
+    private const string PreparedList =
+        """(SELECT name,from_sql,'PREPARE '||name||regexp_replace(statement,'^\s*prepare\s+("([^"]|"")+"|[^\s(]+)','','i') AS statement FROM pg_catalog.pg_prepared_statements) AS pg_prepared_statements""";
+
+    private static string Escape(string value) =>
+        value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace(" ", "\\ ", StringComparison.Ordinal);
+
+    [GeneratedRegex(
+        """(?<=^|;)(?<head>\s*(?:set|reset|show)\s+(?:(?:session|local)\s+)?)(?<name>"?[a-z_][\w.]*"?)""",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex VerbRegex();
+
+    [GeneratedRegex("""\((?<lead>\s*)'(?<name>\w+)'""")]
+    private static partial Regex QuotedRegex();
+
+    [GeneratedRegex(@"(?<=\bset_config\()\$\d+")]
+    private static partial Regex BoundNameRegex();
+
+    [GeneratedRegex(@"(?:pg_catalog\.)?pg_settings\b")]
+    private static partial Regex SettingsListRegex();
+
+    [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?pg_prepared_statements\b", RegexOptions.IgnoreCase)]
+    private static partial Regex PreparedRegex();
+}

@@ -1,0 +1,265 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.RegularExpressions;
+using Dcp.Wire;
+
+namespace Dcp.SystemTests.Cockroach.Fake;
+
+/// <summary>
+/// Imitates how CockroachDB's transactions differ from PostgreSQL's, as its documentation describes them:
+/// <list type="bullet">
+/// <item>SET and RESET survive errors and rollbacks (known limitations, issues 69396 and 148766). They are repeated at
+/// the end of the request that undid them. So is a lone set_config, but not one inside a function.</item>
+/// <item>A schema change first commits the transaction block (autocommit_before_ddl). Without that setting, COMMIT and
+/// ROLLBACK outside a block are errors.</item>
+/// <item>SET LOCAL does nothing outside a block, even among several statements (release notes of 21.2).</item>
+/// </list>
+/// It must see the response to one request before the next request, so it cannot serve a batch that contains a Query.
+/// </summary>
+internal sealed partial class FakeTransactions(FakeVersion version)
+{
+    private const string InternalStatementName = "dcp_stand_in_commit";
+
+    private readonly Dictionary<string, string> _statements = [];
+    private readonly Dictionary<string, string> _portals = [];
+
+    /// <summary>An entry for each outstanding ParseComplete, BindComplete, CloseComplete and command tag.</summary>
+    private readonly Queue<(string Sql, bool IsHidden)> _expected = [];
+
+    /// <summary>The changes of settings that PostgreSQL may still undo.</summary>
+    private readonly List<string> _changes = [];
+
+    /// <summary>Reports of values that are about to be corrected.</summary>
+    private readonly Dictionary<string, byte[]> _heldReports = [];
+
+    private string? _tracing;
+    private bool _isInBlock;
+    private bool _hasFailed;
+    private bool _needsRepair;
+    private bool _isRepairing;
+
+    /// <summary>Writes a client's message for PostgreSQL.</summary>
+    internal void Forward(ReadOnlySpan<byte> message, IBufferWriter<byte> server)
+    {
+        switch ((char)message[0])
+        {
+            case 'Q':
+                var sql = FakeMessages.ReadText(message, 5);
+                var translated = RewriteQuery(sql);
+                server.Write(translated == sql ? message : FakeMessages.Create('Q', translated));
+                return;
+            case 'P':
+                var (name, text) = ReadFirstTwoStrings(message);
+                _statements[name] = SplitStatements(text).FirstOrDefault("");
+                _expected.Enqueue(("", false));
+                break;
+            case 'B':
+                var (portal, statement) = ReadFirstTwoStrings(message);
+                _portals[portal] = WithValues(_statements.GetValueOrDefault(statement, ""), message);
+                if (CommitsBefore(_portals[portal]))
+                    WriteCommit(server);
+
+                _expected.Enqueue(("", false));
+                break;
+            case 'E':
+                Expect(_portals.GetValueOrDefault(FakeMessages.ReadText(message, 5), ""));
+                break;
+            case 'C':
+                _expected.Enqueue(("", false));
+                break;
+        }
+
+        server.Write(message);
+    }
+
+    /// <summary>Checks whether the client gets a message other than ReadyForQuery.</summary>
+    internal bool ShouldForward(ReadOnlySpan<byte> message)
+    {
+        var type = (char)message[0];
+        if (type == 'S' && (_needsRepair || _isRepairing))
+        {
+            _heldReports[FakeMessages.ReadText(message, 5)] = message.ToArray();
+            return false;
+        }
+
+        if (_isRepairing)
+            return false;
+
+        _needsRepair |= type == 'E' && _changes.Count > 0;
+        if (type is not ('1' or '2' or '3' or 'C' or 'I' or 's') || !_expected.TryDequeue(out var expected))
+            return true;
+
+        if (type == 'C')
+            Complete(expected.Sql, FakeMessages.ReadText(message, 5));
+
+        return !expected.IsHidden;
+    }
+
+    /// <summary>Notes a ReadyForQuery. Returns a query to run before the client gets one, or null.</summary>
+    /// <param name="reports">The ParameterStatus messages that were held back.</param>
+    internal string? OnReady(char status, out byte[][] reports)
+    {
+        reports = [];
+        _expected.Clear();
+        (_isInBlock, _hasFailed) = (status != 'I', status == 'E');
+        if (_hasFailed)
+            return null;
+
+        (_isRepairing, _needsRepair) = (_needsRepair, false);
+        if (_isRepairing)
+            return string.Join("\n;", _changes);
+
+        if (!_isInBlock)
+            _changes.Clear();
+
+        reports = [.. _heldReports.Values];
+        _heldReports.Clear();
+        return null;
+    }
+
+    private string RewriteQuery(string sql)
+    {
+        string[] statements = [.. SplitStatements(sql)];
+        if (!_isInBlock && !version.CommitsBeforeDdl && statements is [var only] && EndsBlockRegex().IsMatch(only))
+            return FakeStatementRewriter.NoTransaction;
+
+        List<string> translated = [];
+        foreach (var statement in statements)
+        {
+            if (CommitsBefore(statement))
+            {
+                translated.Add("COMMIT");
+                _expected.Enqueue(("", true));
+            }
+
+            translated.Add(
+                !_isInBlock && SetsLocallyRegex().IsMatch(statement) ? "SET LOCAL crdb.ignored = 1" : statement
+            );
+            Expect(translated[^1]);
+        }
+
+        return translated.SequenceEqual(statements) ? sql : string.Join("\n;", translated);
+    }
+
+    private bool CommitsBefore(string statement)
+    {
+        var commits = version.CommitsBeforeDdl && _isInBlock && !_hasFailed && ChangesSchemaRegex().IsMatch(statement);
+        _isInBlock &= !commits;
+        return commits;
+    }
+
+    /// <summary>A simple query would drop the client's unnamed statement.</summary>
+    private void WriteCommit(IBufferWriter<byte> server)
+    {
+        FrontendMessages.WriteParse(server, InternalStatementName, "COMMIT", []);
+        FrontendMessages.WriteBind(server, "", InternalStatementName, [], [], []);
+        FrontendMessages.WriteClose(server, ObjectKind.Statement, Encoding.ASCII.GetBytes(InternalStatementName));
+        FrontendMessages.WriteExecute(server, [], 0);
+        for (var i = 0; i < 4; i++)
+            _expected.Enqueue(("", true));
+    }
+
+    /// <summary>Assumes that the statement succeeds, because otherwise those after it do not run.</summary>
+    private void Expect(string statement)
+    {
+        _expected.Enqueue((statement, false));
+        var ends = EndsBlockRegex().IsMatch(statement);
+        _hasFailed &= !ends && !RollsBackRegex().IsMatch(statement);
+        _isInBlock = BeginsBlockRegex().IsMatch(statement) || (_isInBlock && !ends);
+    }
+
+    private void Complete(string statement, string tag)
+    {
+        _needsRepair |= tag == "ROLLBACK" && _changes.Count > 0;
+        if (
+            (tag is "SET" or "RESET" && ChangesSessionRegex().IsMatch(statement))
+            || SetsConfigRegex().IsMatch(statement)
+        )
+            _changes.Add(statement);
+
+        if (tag == "SET" && SetsTracingRegex().IsMatch(statement))
+            _tracing = statement;
+
+        var resetsAll = tag == "RESET" && ResetsAllRegex().IsMatch(statement);
+        if (resetsAll && !version.KeepsRoleInResetAll)
+            Repair("RESET ROLE");
+
+        if ((resetsAll || tag == "DISCARD ALL") && _tracing is not null)
+            Repair(_tracing);
+    }
+
+    private void Repair(string statement)
+    {
+        _changes.Add(statement);
+        _needsRepair = true;
+    }
+
+    /// <summary>Replaces the parameters of a set_config by the values of a Bind, so that it can be repeated.</summary>
+    private static string WithValues(string statement, ReadOnlySpan<byte> bind)
+    {
+        if (!statement.Contains("set_config(", StringComparison.Ordinal))
+            return statement;
+
+        var rest = bind[5..];
+        rest = rest[(rest.IndexOf((byte)0) + 1)..];
+        rest = rest[(rest.IndexOf((byte)0) + 1)..];
+        rest = rest[(2 + (2 * BinaryPrimitives.ReadInt16BigEndian(rest)))..];
+        var count = BinaryPrimitives.ReadInt16BigEndian(rest);
+        rest = rest[2..];
+        for (var number = 1; number <= count; number++)
+        {
+            var length = Math.Max(0, BinaryPrimitives.ReadInt32BigEndian(rest));
+            var value = Encoding.UTF8.GetString(rest.Slice(4, length)).Replace("'", "''", StringComparison.Ordinal);
+            statement = statement.Replace($"${number}", $"'{value}'", StringComparison.Ordinal);
+            rest = rest[(4 + length)..];
+        }
+
+        return statement;
+    }
+
+    private static (string, string) ReadFirstTwoStrings(ReadOnlySpan<byte> message) =>
+        (FakeMessages.ReadText(message, 5), FakeMessages.ReadText(message, 6 + message[5..].IndexOf((byte)0)));
+
+    private static IEnumerable<string> SplitStatements(string sql) =>
+        from match in StatementRegex().Matches(sql)
+        where match.Groups["text"].Length > 0
+        select match.Groups["text"].Value;
+
+    /// <summary>A statement without the comments before it.</summary>
+    [GeneratedRegex(
+        """\G(?>\s|--[^\n]*|/\*.*?\*/)*(?<text>(?>'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/|(?<tag>\$\w*\$).*?\k<tag>|[^;])*);?""",
+        RegexOptions.Singleline
+    )]
+    private static partial Regex StatementRegex();
+
+    [GeneratedRegex(@"^(begin|start)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex BeginsBlockRegex();
+
+    [GeneratedRegex(@"^(commit|end|rollback|abort)(\s+(work|transaction))?\s*$", RegexOptions.IgnoreCase)]
+    private static partial Regex EndsBlockRegex();
+
+    [GeneratedRegex(@"^rollback\b", RegexOptions.IgnoreCase)]
+    private static partial Regex RollsBackRegex();
+
+    [GeneratedRegex(@"^(create|alter|drop|grant|revoke|comment|truncate)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex ChangesSchemaRegex();
+
+    [GeneratedRegex(@"^set\s+local\b", RegexOptions.IgnoreCase)]
+    private static partial Regex SetsLocallyRegex();
+
+    [GeneratedRegex(@"^(re)?set\b(?!\s+(local|transaction|constraints)\b)", RegexOptions.IgnoreCase)]
+    private static partial Regex ChangesSessionRegex();
+
+    [GeneratedRegex(
+        @"^select (pg_catalog\.)?set_config\(.*,\s*'?false'?\)( is null| as \w+)?$",
+        RegexOptions.IgnoreCase
+    )]
+    private static partial Regex SetsConfigRegex();
+
+    [GeneratedRegex(@"^set\s+(session\s+)?crdb\.tracing\b", RegexOptions.IgnoreCase)]
+    private static partial Regex SetsTracingRegex();
+
+    [GeneratedRegex(@"^reset\s+all\b", RegexOptions.IgnoreCase)]
+    private static partial Regex ResetsAllRegex();
+}

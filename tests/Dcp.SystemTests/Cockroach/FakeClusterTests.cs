@@ -1,0 +1,290 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Dcp.SystemTests.Cockroach.Fake;
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Cockroach;
+
+/// <summary>
+/// Tests the fake itself, without dcp: it must behave according to CockroachDB's documentation, in front of a real
+/// PostgreSQL.
+/// </summary>
+public sealed class FakeClusterTests(PostgresFixture postgres)
+{
+    private static readonly HttpClient s_http = new();
+
+    public static TheoryData<string> Versions { get; } = [.. FakeVersion.All];
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task The_fake_reports_its_version_s_parameters_and_runs_queries_on_PostgreSQL(string version)
+    {
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
+        await using var connection = await ConnectAsync(cluster, 1);
+
+        var isNew = version.StartsWith("v26.3", StringComparison.Ordinal);
+        Assert.Equal(isNew ? "18.0.0" : "13.0.0", connection.PostgresParameters["server_version"]);
+        Assert.StartsWith(
+            $"CockroachDB CCL {version} (a stand-in",
+            connection.PostgresParameters["crdb_version"],
+            StringComparison.Ordinal
+        );
+        Assert.Equal(isNew, connection.PostgresParameters.ContainsKey("in_hot_standby"));
+        Assert.Equal(isNew, connection.PostgresParameters.ContainsKey("search_path"));
+        Assert.Equal("42", await connection.ScalarAsync("select 40 + 2"));
+        await connection.ExecuteAsync("set search_path = pg_catalog");
+        await connection.ExecuteAsync("set timezone = 'Asia/Tokyo'");
+        Assert.Equal("Asia/Tokyo", connection.PostgresParameters["TimeZone"]);
+        Assert.NotEqual("pg_catalog", connection.PostgresParameters.GetValueOrDefault("search_path"));
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task The_fake_rejects_what_its_version_rejects(string version)
+    {
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
+        await using var connection = await ConnectAsync(cluster, 1);
+
+        Assert.Equal("0A000", await GetErrorAsync("listen news"));
+        Assert.Equal("0A000", await GetErrorAsync("create temp table t (a int)"));
+        Assert.Equal("42704", await GetErrorAsync("set work_mem = '4MB'"));
+        Assert.Equal("42704", await GetErrorAsync("show work_mem"));
+        Assert.Null(await GetErrorAsync("set app.tenant = 'blue'"));
+        Assert.Null(await GetErrorAsync("set default_transaction_use_follower_reads = on"));
+        var isOld = version is "v22.2.19" or "v24.3.9";
+        Assert.Equal(isOld ? "42601" : null, await GetErrorAsync("reset all"));
+        Assert.Null(await GetErrorAsync("reset default_transaction_use_follower_reads"));
+        Assert.Null(await GetErrorAsync("reset all"));
+        Assert.Equal(isOld ? "42704" : null, await GetErrorAsync("set allow_unsafe_internals = off"));
+        Assert.Equal(isOld ? "3F000" : "42501", await GetErrorAsync("create table crdb_internal.mine (a int)"));
+
+        async Task<string?> GetErrorAsync(string sql)
+        {
+            try
+            {
+                await connection.ExecuteAsync(sql);
+                return null;
+            }
+            catch (PostgresException rejected)
+            {
+                return rejected.SqlState;
+            }
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task The_fake_s_catalog_views_match_its_version(string version)
+    {
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
+        await using var connection = await ConnectAsync(cluster, 1);
+        await connection.ExecuteAsync("set app.tenant = 'blue'; set allow_prepare_as_opt_plan = on");
+        await connection.ExecuteAsync("set default_transaction_quality_of_service = background");
+        await connection.ExecuteAsync("prepare \"My Stmt\"(int) as select $1");
+
+        var changed = await connection.ScalarAsync(
+            "select string_agg(name, ' ' order by name) from pg_catalog.pg_settings where setting<>reset_val and name not in ('client_encoding', 'datestyle', 'DateStyle')"
+        );
+        var isOld = version is "v22.2.19" or "v24.3.9";
+        Assert.Equal(
+            isOld
+                ? "default_transaction_quality_of_service idle_in_transaction_session_timeout idle_session_timeout lock_timeout statement_timeout"
+                : "default_transaction_quality_of_service initial_retry_backoff_for_read_committed",
+            changed
+        );
+        Assert.Equal(
+            "PREPARE My Stmt(int) as select $1",
+            await connection.ScalarAsync("select statement from pg_prepared_statements where from_sql")
+        );
+    }
+
+    [Fact]
+    public async Task Cancel_keys_hold_the_nodes_id_and_any_node_passes_them_on()
+    {
+        using FakeCluster cluster = new(postgres.Port);
+        await using var connection = await ConnectAsync(cluster, 2);
+        var key = Assert.Single(cluster.Nodes[1].Sessions).Key;
+        Assert.Equal(2, FakeCancelKey.GetNodeId(key));
+        Assert.Equal(5000, FakeCancelKey.GetNodeId(FakeCancelKey.Create(5000)));
+
+        var sleep = connection.ScalarAsync("select pg_sleep(60)");
+        while (
+            !cluster
+                .Nodes[1]
+                .FormatMetrics()
+                .Contains("sql_statements_active{node_id=\"2\"} 1", StringComparison.Ordinal)
+        )
+            await Task.Delay(10, TestContext.Current.CancellationToken);
+        await CancelUntilDoneAsync(cluster, key, sleep);
+
+        Assert.Equal("57014", (await Assert.ThrowsAsync<PostgresException>(() => sleep)).SqlState);
+        Assert.True(cluster.ForwardedCancels > 0);
+    }
+
+    [Fact]
+    public async Task A_drain_has_its_phases()
+    {
+        FakeClusterOptions options = new()
+        {
+            InitialWait = TimeSpan.FromSeconds(3),
+            ConnectionsTimeout = TimeSpan.FromSeconds(3),
+            TransactionsTimeout = TimeSpan.FromSeconds(60),
+        };
+        using FakeCluster cluster = new(postgres.Port, options);
+        var node = cluster.Nodes[0];
+        await using var idle = await ConnectAsync(cluster, 1);
+        await using var busy = await ConnectAsync(cluster, 1);
+        await busy.ExecuteAsync("begin");
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, node, "/health?ready=1"));
+
+        node.IsPartitioned = true;
+        Assert.Contains("node is not healthy", await ReadinessAsync(cluster, node), StringComparison.Ordinal);
+        node.IsPartitioned = false;
+
+        var stopping = node.StopAsync();
+        Assert.Contains("node is shutting down", await ReadinessAsync(cluster, node), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(cluster, node, "/health?ready=1"));
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(cluster, node, "/health"));
+        await WaitAsync(node, FakeNodePhase.Rejecting);
+        var rejected = await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync(cluster, 1));
+        Assert.Equal("57P01", rejected.SqlState);
+        await WaitAsync(node, FakeNodePhase.Closing);
+        while (node.Connections > 1)
+            await Task.Delay(10, TestContext.Current.CancellationToken);
+        Assert.Equal(
+            "57P01",
+            (await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"))).SqlState
+        );
+
+        Assert.Equal("1", await busy.ScalarAsync("select 1"));
+        await busy.ExecuteAsync("commit");
+        await stopping;
+        Assert.Equal(FakeNodePhase.Down, node.Phase);
+        await Assert.ThrowsAnyAsync<HttpRequestException>(() => StatusAsync(cluster, node, "/health"));
+        node.Start();
+        await (await ConnectAsync(cluster, 1)).DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("v25.2.1", "2000000")]
+    [InlineData("v26.1.0", "2000000000")]
+    public async Task Metrics_have_the_units_of_the_version(string version, string exhausted)
+    {
+        using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
+        var node = cluster.Nodes[2];
+        node.Metrics.SlotsExhausted = TimeSpan.FromSeconds(2);
+        await using var connection = await ConnectAsync(cluster, 3);
+        await connection.ExecuteAsync("select 1");
+        var page = await s_http.GetStringAsync(
+            new Uri($"http://{node.Address}:{cluster.HttpPort}/_status/vars"),
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Contains(
+            $"admission_granter_slots_exhausted_duration_kv{{node_id=\"3\"}} {exhausted}\n",
+            page,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("sql_conns{node_id=\"3\"} 1\n", page, StringComparison.Ordinal);
+        Assert.Contains("sql_select_count{node_id=\"3\"} 1\n", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Statements_fail_with_40001_at_a_rate_and_leave_the_transaction_where_an_error_does()
+    {
+        using FakeCluster cluster = new(postgres.Port);
+        await using var connection = await ConnectAsync(cluster, 1);
+        await connection.ExecuteAsync("begin");
+        cluster.RetryRate = 1;
+        var error = await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"));
+        Assert.Equal("40001", error.SqlState);
+        Assert.StartsWith("restart transaction", error.MessageText, StringComparison.Ordinal);
+        cluster.RetryRate = 0;
+        Assert.Equal(
+            "25P02",
+            (await Assert.ThrowsAsync<PostgresException>(() => connection.ScalarAsync("select 1"))).SqlState
+        );
+        await connection.ExecuteAsync("rollback");
+        Assert.Equal("1", await connection.ScalarAsync("select 1"));
+        Assert.Matches(new Regex("txn_restarts_serializable\\S+ 1\n"), cluster.Nodes[0].FormatMetrics());
+    }
+
+    [Fact]
+    public async Task The_cluster_option_leads_to_a_tenant()
+    {
+        string one = await postgres.CreateDatabaseAsync(),
+            other = await postgres.CreateDatabaseAsync();
+        FakeClusterOptions options = new()
+        {
+            Tenants = new Dictionary<string, string> { ["tenant-one"] = one, ["tenant-two"] = other },
+        };
+        using FakeCluster cluster = new(postgres.Port, options);
+
+        Assert.Equal(one, await GetDatabaseAsync("--cluster=tenant-one"));
+        Assert.Equal(other, await GetDatabaseAsync("-ccluster=tenant-two -c statement_timeout=1000"));
+        Assert.Equal(
+            "08004",
+            (await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync("--cluster=tenant-three"))).SqlState
+        );
+        Assert.Equal("08004", (await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync(null))).SqlState);
+
+        async Task<string?> GetDatabaseAsync(string? written)
+        {
+            await using var connection = await ConnectAsync(cluster, 1, written);
+            return await connection.ScalarAsync("select current_database()");
+        }
+    }
+
+    private static async Task<NpgsqlConnection> ConnectAsync(FakeCluster cluster, int node, string? options = null)
+    {
+        NpgsqlConnectionStringBuilder connectionString = new(
+            Connections.GetConnectionString(cluster.Port, "app", Users.Trust)
+        )
+        {
+            Host = cluster.Nodes[node - 1].Address.ToString(),
+            Options = options,
+        };
+        var source = new NpgsqlSlimDataSourceBuilder(connectionString.ConnectionString)
+            .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
+            .Build();
+        return await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
+    }
+
+    private static async Task<HttpStatusCode> StatusAsync(FakeCluster cluster, FakeNode node, string path)
+    {
+        using var response = await s_http.GetAsync(
+            new Uri($"http://{node.Address}:{cluster.HttpPort}{path}"),
+            TestContext.Current.CancellationToken
+        );
+        return response.StatusCode;
+    }
+
+    private static async Task<string> ReadinessAsync(FakeCluster cluster, FakeNode node)
+    {
+        using var response = await s_http.GetAsync(
+            new Uri($"http://{node.Address}:{cluster.HttpPort}/health?ready=1"),
+            TestContext.Current.CancellationToken
+        );
+        return await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+    }
+
+    private static async Task WaitAsync(FakeNode node, FakeNodePhase phase)
+    {
+        while (node.Phase < phase)
+            await Task.Delay(10, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>
+    /// To the first node, for a connection of another: a cancel may come before its query does, so it is sent until it
+    /// has worked.
+    /// </summary>
+    private static async Task CancelUntilDoneAsync(FakeCluster cluster, ulong key, Task query)
+    {
+        while (!query.IsCompleted)
+        {
+            await cluster.CancelAsync(cluster.Nodes[0], key);
+            await Task.WhenAny(query, Task.Delay(50, TestContext.Current.CancellationToken));
+        }
+    }
+}

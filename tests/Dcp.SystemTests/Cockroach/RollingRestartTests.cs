@@ -1,0 +1,126 @@
+using System.Globalization;
+using Dcp.SystemTests.Cockroach.Fake;
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Cockroach;
+
+/// <summary>
+/// dcp in front of the fake for CockroachDB (which is not CockroachDB), under load, while its nodes go and come
+/// back.
+/// </summary>
+public sealed class RollingRestartTests(PostgresFixture postgres)
+{
+    private static readonly FakeClusterOptions s_options = new() { TransactionsTimeout = TimeSpan.FromSeconds(20) };
+
+    /// <summary>
+    /// With CockroachDB's default of 0, the drain is not announced: a node reports it at the moment in which it closes
+    /// idle sessions, so statements may already be on their way to it. It does not execute them, and they run on
+    /// another node.
+    /// </summary>
+    [Theory]
+    [InlineData(3, "v26.3.0")]
+    [InlineData(0, "v22.2.19")]
+    public async Task A_rolling_restart_of_all_nodes_causes_no_client_error(int initialWait, string version)
+    {
+        using FakeCluster cluster = new(
+            postgres.Port,
+            s_options with
+            {
+                InitialWait = TimeSpan.FromSeconds(initialWait),
+                Version = version,
+            }
+        );
+        await using var pooler = await StartAsync(cluster);
+        await using var load = await NodeLoad.StartAsync(pooler, 24);
+        foreach (var node in cluster.Nodes)
+        {
+            await node.StopAsync(
+                initialWait > 0
+                    ? pooler.WaitForLogAsync(
+                        $"server app/{node.Address} is DRAIN by its own report: L7OKC 503 node is shutting down"
+                    )
+                    : null
+            );
+            await load.WaitForTransactionsAsync(200);
+            Assert.Equal(0, node.Connections);
+            node.Start();
+            await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
+            await Progress.WaitUntilAsync(() => node.Connections >= 3);
+        }
+
+        await load.StopAsync();
+        Assert.Empty(load.Errors);
+    }
+
+    /// <summary>Each client has a session of its own, with settings that it relies on, and keeps it.</summary>
+    [Theory]
+    [InlineData("v24.3.9")]
+    [InlineData("v26.3.0")]
+    public async Task Clients_that_keep_their_sessions_move_with_them(string version)
+    {
+        using FakeCluster cluster = new(
+            postgres.Port,
+            s_options with
+            {
+                InitialWait = TimeSpan.FromSeconds(3),
+                Version = version,
+            }
+        );
+        await using var pooler = await StartAsync(cluster, "pool_mode=session pool_size=40");
+        await using var idle = await pooler.ConnectAsync();
+        await idle.ExecuteAsync("set app.tenant = 'blue'");
+        await idle.ExecuteAsync("set allow_prepare_as_opt_plan = on");
+        await idle.ExecuteAsync("set timezone = 'Asia/Tokyo'");
+        await using NpgsqlCommand prepared = new("select 40 + $1", idle);
+        prepared.Parameters.Add(new NpgsqlParameter<int> { TypedValue = 2 });
+        await prepared.PrepareAsync(TestContext.Current.CancellationToken);
+        await using var load = await NodeLoad.StartAsync(pooler, 12);
+        foreach (var node in cluster.Nodes)
+        {
+            await node.StopAsync(pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN"));
+            await load.WaitForTransactionsAsync(100);
+            Assert.Equal("blue", await idle.ScalarAsync("show app.tenant"));
+            Assert.Equal("on", await idle.ScalarAsync("show allow_prepare_as_opt_plan"));
+            Assert.Equal("Asia/Tokyo", await idle.ScalarAsync("show timezone"));
+            Assert.Equal(42, await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            node.Start();
+            await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
+        }
+
+        await load.StopAsync();
+        Assert.Empty(load.Errors);
+        var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim().Split('|');
+        Assert.True(int.Parse(retryStats[11], CultureInfo.InvariantCulture) >= 13, string.Join('|', retryStats));
+        Assert.Equal("0", retryStats[12]);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_killed_fails_only_what_ran_on_it_and_gets_its_share_back()
+    {
+        using FakeCluster cluster = new(postgres.Port, s_options);
+        await using var pooler = await StartAsync(cluster);
+        await using var load = await NodeLoad.StartAsync(pooler, 24);
+        await Progress.WaitUntilAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
+        var held = cluster.Nodes[1].Connections;
+        cluster.Nodes[1].Kill();
+        await pooler.WaitForLogAsync($"server app/{cluster.Nodes[1].Address} is DOWN");
+        await load.WaitForTransactionsAsync(200);
+        Assert.InRange(load.Errors.Count, 0, held);
+        Assert.All(load.Errors, error => Assert.Equal("08006", error.State));
+
+        cluster.Nodes[1].Start();
+        await Progress.WaitUntilAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
+        await load.StopAsync();
+        Assert.InRange(load.Errors.Count, 0, held);
+    }
+
+    private static async Task<PoolerProcess> StartAsync(FakeCluster cluster, string words = "")
+    {
+        PoolerConfig config = new();
+        config.Databases["app"] = $"{cluster.Entry} inter=300ms {words}";
+        config.Settings["default_pool_size"] = "12";
+        config.Settings["min_pool_size"] = "12";
+        return await DcpProcess.StartAsync(config);
+    }
+}

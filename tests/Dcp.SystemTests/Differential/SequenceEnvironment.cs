@@ -1,0 +1,158 @@
+using System.Net;
+using Dcp.SystemTests.Cockroach.Fake;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>Two equal databases, set up for a profile: one behind dcp, and one for direct connections.</summary>
+internal sealed class SequenceEnvironment(PostgresServer server, Profile profile) : IAsyncDisposable
+{
+    internal const string PooledDatabase = "pooled";
+    internal const string DirectDatabase = "direct";
+
+    private readonly PoolerConfig _config = new();
+    private readonly List<BlockingClient> _admins = [];
+    private PostgresServer? _standby;
+    private FakeCluster? _cockroach;
+    private PoolerProcess _pooler = null!;
+    private BlockingClient _console = null!;
+    private int _entries;
+    private bool _hasHung;
+
+    internal DirectConnections Direct { get; private set; } = null!;
+
+    internal string Log => _pooler.Log;
+
+    internal bool IsCockroach => _cockroach is not null;
+
+    private string Entry => $"app{_entries}";
+
+    private IPEndPoint ServerAddress => new(IPAddress.Loopback, server.Port);
+
+    private IPEndPoint PoolerAddress => new(IPAddress.Loopback, _pooler.Port);
+
+    internal async Task StartAsync()
+    {
+        foreach (var database in (string[])[PooledDatabase, DirectDatabase])
+        {
+            _admins.Add(new BlockingClient(ServerAddress, database, Users.Admin));
+            _admins[^1].Execute(SubstituteDatabase(Schema.Reset + profile.Setup, database));
+        }
+
+        if (profile.HasStandby)
+        {
+            _standby = await server.StartStandbyAsync();
+
+            // The operator's changes return once the standby has them.
+            _admins.ForEach(admin => admin.Execute("set synchronous_commit = remote_apply"));
+        }
+
+        if (profile.Cockroach is { } version)
+            _cockroach = new FakeCluster(server.Port, new FakeClusterOptions { Nodes = 1, Version = version });
+
+        Direct = new DirectConnections(_cockroach?.Address ?? ServerAddress, DirectDatabase, profile.User);
+        _config.Settings[PoolerConfig.Reactors] = "1";
+        _config.Settings["ignore_startup_parameters"] = "";
+        _config.Settings["log_connections"] = _config.Settings["log_disconnections"] = "0";
+        foreach (var (name, value) in profile.AllSettings)
+            _config.Settings[name] = value;
+
+        AddEntry();
+        _pooler = await DcpProcess.StartAsync(_config);
+
+        // The test reports them with its differences.
+        _pooler.ExpectsFindings = true;
+        _console = new BlockingClient(PoolerAddress, "pgbouncer", Users.Admin);
+        FillPool();
+    }
+
+    internal Difference? Run(Sequence sequence)
+    {
+        Difference? difference;
+        using (SequenceRun run = new(this, sequence))
+            difference = run.Run();
+
+        _hasHung |= difference?.Actual.Contains(BlockingClient.NoResponse) == true;
+        if (difference is null && sequence.NeedsNewSessions)
+            FillPool();
+
+        return difference;
+    }
+
+    /// <summary>Continues with a new database entry, which has neither the server connections nor the caches.</summary>
+    internal async Task SwitchToNewEntryAsync()
+    {
+        AddEntry();
+        await _pooler.RewriteAsync(_config);
+        _console.Execute("RELOAD");
+        _admins.ForEach(admin => admin.Execute(Schema.RestartSequence));
+        FillPool();
+    }
+
+    internal BlockingClient ConnectPooled(params KeyValuePair<string, string>[] startup)
+    {
+        BlockingClient client = new(PoolerAddress, Entry, profile.User, startup);
+
+        // The test has failed already, and shrinking would wait many more times.
+        if (_hasHung)
+            client.ShortenTimeout();
+
+        return client;
+    }
+
+    /// <summary>Makes a round trip through dcp's event loop, which reads the bytes that were sent before it.</summary>
+    internal void WaitForPoolerRead() => _console.Execute("SHOW VERSION");
+
+    internal void Reconnect() => _console.Execute("RECONNECT");
+
+    internal void Administer(string sql, bool affectsLogin)
+    {
+        _admins[0].Execute(SubstituteDatabase(sql, PooledDatabase));
+
+        // All other changes are to roles, which belong to the whole server.
+        if (sql.Contains("{0}", StringComparison.Ordinal))
+            _admins[1].Execute(SubstituteDatabase(sql, DirectDatabase));
+
+        if (affectsLogin)
+            Reconnect();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _console?.Dispose();
+        Direct?.Dispose();
+        _admins.ForEach(admin => admin.Dispose());
+        if (_pooler is not null)
+            await _pooler.DisposeAsync();
+
+        _cockroach?.Dispose();
+        if (_standby is not null)
+            await _standby.DisposeAsync();
+    }
+
+    private static string SubstituteDatabase(string sql, string database) =>
+        sql.Replace("{0}", database, StringComparison.Ordinal);
+
+    private void AddEntry()
+    {
+        var hosts = _standby is null
+            ? _cockroach?.Entry ?? $"host=127.0.0.1 port={server.Port}"
+            : $"host=127.0.0.1,127.0.0.1 port={server.Port},{_standby.Port} target_session_attrs=primary";
+        _entries++;
+        _config.Databases.Clear();
+        _config.Databases[Entry] =
+            $"{hosts} dbname={PooledDatabase} pool_size={Sequence.Clients.Length} {profile.Entry}";
+    }
+
+    /// <summary>Opens all server connections, so that there are some to move between.</summary>
+    private void FillPool()
+    {
+        List<BlockingClient> clients =
+        [
+            .. Sequence.Clients.Select(_ => new BlockingClient(PoolerAddress, Entry, profile.User)),
+        ];
+        clients.ForEach(client => client.Execute("begin; select 1"));
+        clients.ForEach(client => client.Execute("commit"));
+        clients.ForEach(client => client.Dispose());
+    }
+}

@@ -1,0 +1,139 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>Families of statements and steps.</summary>
+[Flags]
+internal enum Features
+{
+    None = 0,
+    Transactions = 1 << 0,
+    Errors = 1 << 1,
+    Functions = 1 << 2,
+    Procedures = 1 << 3,
+    Resets = 1 << 4,
+    Copy = 1 << 5,
+    SqlPrepare = 1 << 6,
+    NamedStatements = 1 << 7,
+    Pipelines = 1 << 8,
+    Cuts = 1 << 9,
+    Startup = 1 << 10,
+    Pins = 1 << 11,
+    SchemaChanges = 1 << 12,
+    Conflicts = 1 << 13,
+    Constants = 1 << 14,
+    Sequences = 1 << 15,
+    Reconnects = 1 << 16,
+    Administration = 1 << 17,
+    SharedNames = 1 << 18,
+    LoginTrigger = 1 << 19,
+}
+
+/// <summary>
+/// The few settings and features of one sequence. Faults need a particular combination, which a short sequence would
+/// rarely reach if it drew from everything.
+/// </summary>
+internal sealed record SequenceFocus(Setting[] Settings, Features Features)
+{
+    private static readonly Features[] s_common =
+    [
+        Features.Transactions,
+        Features.Errors,
+        Features.Functions,
+        Features.Procedures,
+        Features.Resets,
+        Features.Copy,
+        Features.SqlPrepare,
+        Features.NamedStatements,
+        Features.Pipelines,
+        Features.Cuts,
+        Features.Startup,
+    ];
+
+    internal bool NeedsNewSessions =>
+        Has(Features.Reconnects | Features.Administration)
+        || Settings.Contains(Setting.TempBuffers)
+        || Settings.Contains(Setting.Tracing);
+
+    /// <summary>The query for the theme's state.</summary>
+    internal string StateQuery =>
+        $"select {string.Join(", ", Settings.Select(setting => setting.ReadSql))}, current_user"
+        + (Has(Features.LoginTrigger) ? $", {Schema.LoginSettings}" : "")
+        + (Has(Features.SqlPrepare) ? ", array(select name from pg_prepared_statements where from_sql order by 1)" : "")
+        + (
+            Has(Features.Pins)
+                ? ", to_regclass('pg_temp.item') is null, array(select name from pg_cursors where is_holdable)"
+                : ""
+        );
+
+    internal static SequenceFocus Choose(Random random, Profile profile)
+    {
+        var features = s_common.Where(_ => random.Next(2) == 0).Aggregate(Features.None, (all, one) => all | one);
+        Setting[] choice = [.. Setting.Common.Where(setting => profile.Cockroach is null || setting.IsInCockroach)];
+        Setting[] settings =
+        [
+            .. random.GetItems([.. choice, Setting.Tenant, Setting.SearchPath], random.Next(1, 4)).Distinct(),
+        ];
+
+        // Through dcp, RESET ALL restores the settings of a login trigger. PostgreSQL loses them.
+        SequenceFocus theme = new(
+            settings,
+            profile.HasLoginTrigger ? (features & ~Features.Resets) | Features.LoginTrigger : features
+        );
+        return profile.Cockroach is null ? theme.ForPostgres(random, profile) : theme.ForCockroach(random);
+    }
+
+    /// <summary>Checks for any of the features.</summary>
+    internal bool Has(Features features) => (Features & features) != 0;
+
+    private SequenceFocus ForPostgres(Random random, Profile profile) =>
+        random.Next(100) switch
+        {
+            < 12 => With(Features.Pins),
+            < 15 => With(Features.SchemaChanges),
+            < 18 => With(Features.Conflicts),
+            < 21 => With(Features.Reconnects),
+            < 23 => new([Setting.Role, Setting.Granted], Features | Features.Administration | Features.Startup),
+            < 24 => new([Setting.ReadOnly, Setting.Tenant], Features | Features.Administration),
+            < 30 => new([Setting.Role, Setting.Privileged], Features),
+
+            // A transaction that has begun cannot move to a server connection that never had a temporary table.
+            < 31 => new([Setting.TempBuffers], Features & (Features.Startup | Features.Resets | Features.Cuts)),
+
+            // PostgreSQL reads a statement's constants again when search_path or the catalog changes.
+            < 37 => new([Setting.TimeZone, Setting.DateStyle], Features | Features.Constants | Features.SqlPrepare),
+
+            // These settings never make an INSERT fail, after which lastval may fail too.
+            < 43 => new([Setting.Tenant, Setting.TimeZone], Features | Features.Sequences),
+            < 46 => this with
+            {
+                // SQL can name a protocol-level statement only in a request of its own.
+                Features =
+                    (Features & ~Features.Pipelines)
+                    | Features.SharedNames
+                    | Features.SqlPrepare
+                    | Features.NamedStatements,
+            },
+            < 60 when profile.User == Users.Admin => this with { Settings = [.. Settings, Setting.SessionUser] },
+            _ => this,
+        };
+
+    /// <summary>The fake imitates neither COPY nor procedures.</summary>
+    private SequenceFocus ForCockroach(Random random)
+    {
+        var theme = this with { Features = Features & ~(Features.Copy | Features.Procedures) };
+        return random.Next(100) switch
+        {
+            < 20 => theme.With(Features.SchemaChanges | Features.Transactions),
+            < 25 => theme.With(Features.Conflicts),
+            < 30 => theme with
+            {
+                Settings = [Setting.Tracing],
+                Features = theme.Features & ~(Features.Functions | Features.Startup),
+            },
+            _ => theme,
+        };
+    }
+
+    private SequenceFocus With(Features features) => this with { Features = Features | features };
+}

@@ -1,0 +1,68 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Hosting;
+
+/// <summary>A start where not all is there that the configuration names.</summary>
+public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
+{
+    private readonly SharedTempDirectory _files = new();
+
+    public void Dispose() => _files.Dispose();
+
+    [Theory]
+    [InlineData("serve")]
+    [InlineData("supervise")]
+    public async Task Available_addresses_are_served_and_the_log_names_what_is_missing(string verb)
+    {
+        var users = _files["users.txt"];
+        await File.WriteAllTextAsync(
+            users,
+            $"\"broken\n\"{Users.Trust}\" \"\"\n",
+            TestContext.Current.CancellationToken
+        );
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("listen_addr", "127.0.0.1, 127.0.0.1, 192.0.2.77"),
+            ("unix_socket_dir", "/nonexistent"),
+            ("auth_file", users)
+        );
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => command, verb: verb);
+        await using var client = await pooler.ConnectAsync("postgres");
+
+        Assert.Equal("1", await client.ScalarAsync("select 1"));
+        foreach (
+            var missing in (string[])
+                [
+                    $"127.0.0.1:{pooler.Port} is listed twice",
+                    $"cannot listen on 192.0.2.77:{pooler.Port}",
+                    "directory /nonexistent does not exist",
+                    $"{users}:1: warning: the user name has no closing double quote",
+                ]
+        )
+            Assert.Contains(missing, pooler.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_strict_anything_missing_prevents_the_start()
+    {
+        var config = PoolerConfig.For(postgres.Server, ("listen_addr", "127.0.0.1, 192.0.2.77"), ("strict", 1));
+
+        var rejected = await Assert.ThrowsAsync<PoolerStartException>(() => DcpProcess.StartAsync(config));
+
+        Assert.Contains("dcp: cannot listen on 192.0.2.77", rejected.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Without_any_usable_address_the_start_fails()
+    {
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("listen_addr", "192.0.2.77"),
+            ("unix_socket_dir", "/nonexistent")
+        );
+
+        var rejected = await Assert.ThrowsAsync<PoolerStartException>(() => DcpProcess.StartAsync(config));
+
+        Assert.Contains("dcp: cannot listen on 192.0.2.77", rejected.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,209 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>
+/// One pooler whose clients share one server, and two databases that are alike: one behind the pooler, one for the
+/// twins that are connected directly.
+/// </summary>
+public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
+{
+    /// <summary>Clients that stay, and that meet what others have left.</summary>
+    private const int LongLivedClients = 4;
+
+    private readonly Dictionary<string, List<TwinClient>> _longLivedClients = [];
+    private readonly Dictionary<string, ObservedSession> _freshSessions = [];
+    private readonly Dictionary<string, Stack<RawClient>> _idleDirect = [];
+    private string _pooled = "";
+    private string _direct = "";
+    private PoolerProcess? _pooler;
+    private RawClient? _console;
+    private IsolationFixture? _plainFixture;
+    private int _findings;
+
+    /// <summary>The shop lacks <see cref="ShopSchema.ImplicitCallObjects"/>.</summary>
+    private bool _isPlain;
+
+    /// <summary>Number of custom settings with a fresh name so far.</summary>
+    public int CustomNameCount { get; private set; }
+
+    /// <summary>The end of the pooler's log.</summary>
+    internal string LogTail =>
+        string.Join('\n', (_pooler?.Log ?? "").TrimEnd().Split('\n').TakeLast(6).Select(line => $"    {line}"));
+
+    public async ValueTask InitializeAsync()
+    {
+        _direct = await postgres.CreateDatabaseAsync();
+        await using (var admin = await postgres.ConnectAsync(_direct, Users.Admin))
+        {
+            await admin.ExecuteAsync(
+                _isPlain
+                    ? ShopSchema.Schema
+                    : ShopSchema.Roles(Users.Trust) + ShopSchema.Schema + ShopSchema.ImplicitCallObjects
+            );
+        }
+
+        // A copy, so that both have the same numbers for everything.
+        _pooled = $"{_direct}_pooled";
+        await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
+            await admin.ExecuteAsync($"create database {_pooled} template {_direct}");
+        foreach (var database in (string[])[_pooled, _direct])
+            await ChangeDirectlyAsync($"grant create on database {database} to public");
+        foreach (var user in (string[])[Users.Admin, Users.Trust])
+        {
+            using var client = await RawClient.LogInAsync(postgres.Port, _direct, user);
+            _freshSessions[user] = await ObservedSession.CaptureAsync(client, 0);
+        }
+
+        if (ConnectionPath.IsDirect)
+            return;
+
+        _pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(
+                postgres.Server,
+                ("pool_mode", ConnectionPath.PoolMode),
+                ("default_pool_size", ConnectionPath.PoolSize(1)),
+                ("query_wait_timeout", 20),
+                (PoolerConfig.AuditDelay, 0),
+                ("ignore_startup_parameters", "")
+            )
+        );
+        _console = await RawClient.LogInAsync(_pooler.Port, "pgbouncer", Users.Admin);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await using var plainFixture = _plainFixture;
+        foreach (var twins in _longLivedClients.Values.SelectMany(all => all))
+            await twins.DisposeAsync();
+        foreach (var client in _idleDirect.Values.SelectMany(all => all))
+            client.Dispose();
+        _console?.Dispose();
+        if (_pooler is not null)
+            await _pooler.DisposeAsync();
+    }
+
+    /// <summary>The fixture for a leak vector: if possible, one on which plain statements count as harmless.</summary>
+    internal async Task<IsolationFixture> GetForVectorAsync(LeakVector vector)
+    {
+        if (vector.IsImplicitCall)
+            return this;
+        if (_plainFixture is null)
+        {
+            _plainFixture = new(postgres) { _isPlain = true };
+            await _plainFixture.InitializeAsync();
+        }
+
+        await _plainFixture.WaitForSchemaAsync();
+        return _plainFixture;
+    }
+
+    /// <summary>Waits until the pooler has read the catalog, so that a plain query needs no probe.</summary>
+    private async Task WaitForSchemaAsync()
+    {
+        if (_console is null)
+            return;
+        using var client = await ConnectNewClientAsync(Users.Trust);
+        for (var tries = 0; ; tries++)
+        {
+            var before = await _console.QueryAsync("SHOW STATE_CAUSES");
+            // The second query waits for the probe after the first one.
+            await client.QueryAsync("select id as probe from orders");
+            await client.QueryAsync("select id as probe from orders");
+            var after = await _console.QueryAsync("SHOW STATE_CAUSES");
+            if (!after.Except(before).Any(line => line.Contains("probe", StringComparison.Ordinal)))
+                return;
+            Assert.True(tries < 600, $"The pooler doubts a plain query:\n{string.Join('\n', after)}");
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+        }
+    }
+
+    /// <summary>The audit's findings since the last call. It resets what it finds, so no client may see that.</summary>
+    internal string[] DrainFindings()
+    {
+        var all = (_pooler?.Log ?? "").Split('\n');
+        string[] found =
+        [
+            .. all.Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Skip(_findings),
+        ];
+        _findings += found.Length;
+        return found;
+    }
+
+    internal string NextCustomName() => $"app.fresh{++CustomNameCount}";
+
+    /// <summary>A new client without a twin; its expected state is <see cref="GetFreshSession"/>.</summary>
+    internal Task<RawClient> ConnectNewClientAsync(string user) =>
+        RawClient.LogInAsync(_pooler?.Port ?? postgres.Port, _pooled, user);
+
+    internal async Task<TwinClient> ConnectAsync(string user, params KeyValuePair<string, string>[] startup)
+    {
+        var key = $"{user} {string.Join(' ', startup)}";
+        if (!_idleDirect.TryGetValue(key, out var idleDirect))
+            _idleDirect[key] = idleDirect = [];
+        return new(
+            await RawClient.LogInAsync(_pooler?.Port ?? postgres.Port, _pooled, user, startup),
+            idleDirect.TryPop(out var direct)
+                ? direct
+                : await RawClient.LogInAsync(postgres.Port, _direct, user, startup),
+            idleDirect.Push
+        );
+    }
+
+    /// <summary>An existing client; some of them have changed their settings.</summary>
+    internal async Task<TwinClient> GetLongLivedClientAsync(string user, int number)
+    {
+        if (!_longLivedClients.TryGetValue(user, out var all))
+        {
+            _longLivedClients[user] = all = [];
+            for (var i = 0; i < LongLivedClients; i++)
+                all.Add(
+                    await ConnectAsync(
+                        user,
+                        i == 1
+                            ?
+                            [
+                                new("options", "-c work_mem=6MB -c app.tenant=resident"),
+                                new("application_name", "resident"),
+                            ]
+                            : []
+                    )
+                );
+            await all[2].SendToBothAsync(Request.Query("set statement_timeout = '55555'"));
+            await all[2].SendToBothAsync(Request.Query("set timezone = 'Europe/Oslo'"));
+        }
+
+        return all[number % LongLivedClients];
+    }
+
+    /// <summary>Changes both databases, past the pooler.</summary>
+    internal async Task ChangeDirectlyAsync(string sql)
+    {
+        foreach (var database in (string[])[_pooled, _direct])
+        {
+            await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+            await admin.ExecuteAsync(sql);
+        }
+    }
+
+    /// <summary>The session state directly after a login to the database itself.</summary>
+    internal ObservedSession GetFreshSession(string user) => _freshSessions[user];
+
+    /// <summary>A client keeps the server, because it has left state there that cannot be moved.</summary>
+    internal async Task<bool> IsPinnedAsync() => _console is not null && await IsPinnedAsync(_console);
+
+    internal static async Task<bool> IsPinnedAsync(RawClient console) =>
+        (await console.QueryAsync("SHOW CLIENTS")).Any(line =>
+            !line.EndsWith('|') && !line.EndsWith("|NULL", StringComparison.Ordinal)
+        );
+
+    /// <summary>After a difference nothing on the server can be trusted: the next case gets another one.</summary>
+    internal async Task RestartAsync()
+    {
+        foreach (var twins in _longLivedClients.Values.SelectMany(all => all))
+            await twins.DisposeAsync();
+        _longLivedClients.Clear();
+        if (_console is not null)
+            await _console.QueryAsync("RECONNECT");
+    }
+}

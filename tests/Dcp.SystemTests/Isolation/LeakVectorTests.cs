@@ -1,0 +1,35 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>Checks that each leak vector leaves state behind; otherwise it would prove nothing.</summary>
+public sealed class LeakVectorTests(PostgresFixture postgres)
+{
+    [Fact]
+    public async Task Each_vector_leaves_a_setting_and_a_lock_behind()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
+            await admin.ExecuteAsync(ShopSchema.Schema + ShopSchema.ImplicitCallObjects);
+        using var client = await RawClient.LogInAsync(postgres.Port, database, Users.Trust);
+        var fresh = await ObservedSession.CaptureAsync(client, 0);
+        List<string> ineffective = [];
+        foreach (var vector in LeakVector.All)
+        {
+            foreach (var kind in StateKind.Samples.Where(kind => kind.Setting is not null || !vector.SettingsOnly))
+            {
+                var response = await client.QueryAsync(
+                    SendMode.CreateSimple(vector, kind, StateKind.All.IndexOf(kind))
+                );
+                var observed = await ObservedSession.CaptureAsync(client, 0);
+                var mark = kind.Setting is null ? "advisory lock" : $"{kind.Setting} = ";
+                if (!observed.Diff(fresh).Contains(mark, StringComparison.Ordinal))
+                    ineffective.Add($"{vector}, {kind.Sql}: {string.Join(", ", response)}");
+                Assert.Empty(await client.QueryAsync("discard all"));
+            }
+        }
+
+        // Settings that no module has defined are not in the list that is updated.
+        Assert.Equal(["update_pg_settings, set hidden.tenant = 'acme': "], ineffective);
+    }
+}

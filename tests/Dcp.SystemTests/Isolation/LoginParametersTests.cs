@@ -1,0 +1,55 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>
+/// A new client gets the parameters of the database that it will use, not those of one that the pool used before.
+/// </summary>
+public sealed class LoginParametersTests(PostgresFixture postgres)
+{
+    private const string Before = "Europe/Berlin";
+    private const string After = "Asia/Tokyo";
+
+    [Theory]
+    [InlineData("RELOAD")]
+    [InlineData("RECONNECT")]
+    public async Task A_client_that_logs_in_after_a_change_gets_the_new_database_s_parameters(string command)
+    {
+        ConnectionPath.SkipUnlessShared();
+        var (blue, green) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
+        await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
+        await admin.ExecuteAsync(
+            $"alter database {blue} set timezone = '{Before}'; alter database {green} set timezone = '{After}'"
+        );
+        var config = PoolerConfig.For(postgres.Server);
+        config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={blue}";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await AssertLoginParametersAsync(pooler, Before);
+
+        if (command == "RELOAD")
+        {
+            config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={green}";
+            await pooler.RewriteAsync(config);
+        }
+        else
+        {
+            await admin.ExecuteAsync($"alter database {blue} set timezone = '{After}'");
+        }
+
+        (await pooler.ConsoleAsync(command)).EnsureSuccess();
+
+        // An application connects its whole pool before it asks anything.
+        await AssertLoginParametersAsync(pooler, After);
+    }
+
+    private static async Task AssertLoginParametersAsync(PoolerProcess pooler, string expected)
+    {
+        using var one = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
+        using var two = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
+        foreach (var client in (RawClient[])[one, two])
+        {
+            Assert.Equal(expected, client.Parameters["TimeZone"]);
+            Assert.Equal([expected], await client.QueryAsync("show timezone"));
+        }
+    }
+}

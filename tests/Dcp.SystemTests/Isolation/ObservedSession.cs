@@ -1,0 +1,108 @@
+using System.Globalization;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>All that a client can see of its session, a line for each thing.</summary>
+internal sealed class ObservedSession
+{
+    /// <summary>The first request says nothing that a pooler could take for a reason to tidy up.</summary>
+    private const string PlainSql =
+        "select count(*), date '2026-02-03', 0.1::float8 + 0.2, '\\x41'::bytea, interval '1 day 2 hours' from orders";
+
+    private const string SetByClientSuffix = " (by the client)";
+
+    private readonly HashSet<string> _lines;
+
+    private ObservedSession(IEnumerable<string> lines) => _lines = [.. lines];
+
+    /// <param name="names">Number of custom settings with a fresh name so far.</param>
+    public static async Task<ObservedSession> CaptureAsync(RawClient client, int names)
+    {
+        var ordinary = await client.QueryAsync(PlainSql);
+        Assert.False(
+            ordinary.Contains(RawClient.ConnectionEnded),
+            $"A client that only wants to look is told: {string.Join(", ", ordinary)}"
+        );
+        var write = await client.QueryAsync("update public.orders set id = id where id = 1");
+        var session = await client.QueryAsync(BuildSessionSql(names));
+        var sequence = await client.QueryAsync("select pg_catalog.lastval() > 0");
+        var current = await client.QueryAsync("select pg_catalog.currval('shop.numbers') > 0");
+        return new([
+            $"an ordinary query = {string.Join(", ", ordinary)}",
+            $"an ordinary update = {string.Join(", ", write)}",
+            $"lastval = {string.Join(", ", sequence)}",
+            $"currval = {string.Join(", ", current)}",
+            .. session.Select(line => WithoutOrigin(line, client)),
+            .. client.Parameters.Select(parameter => $"told {parameter.Key} = {parameter.Value}"),
+        ]);
+    }
+
+    /// <summary>Unexpected and missing state; empty if there is no difference.</summary>
+    public string Diff(ObservedSession expected) =>
+        SqlSpelling.Shorten(
+            string.Join(
+                '\n',
+                expected
+                    ._lines.Except(_lines)
+                    .Order(StringComparer.Ordinal)
+                    .Select(line => $"    expected: {line}")
+                    .Concat(
+                        _lines
+                            .Except(expected._lines)
+                            .Order(StringComparer.Ordinal)
+                            .Select(line => $"    seen:     {line}")
+                    )
+            )
+        );
+
+    /// <summary>
+    /// The same for the client itself, which may only lose what the <see cref="DocumentedLimits"/> allows.
+    /// </summary>
+    public string DiffForOwner(ObservedSession expected)
+    {
+        HashSet<string> lost = [.. _lines.Where(DocumentedLimits.IsAllowedLoss).Select(GetKey)];
+        return Without(lost).Diff(expected.Without(lost));
+    }
+
+    private ObservedSession Without(HashSet<string> keys) => new(_lines.Where(line => !keys.Contains(GetKey(line))));
+
+    /// <summary>
+    /// Parameters that the database reports are given back by a pooler with SET: their values count, not where these
+    /// are from.
+    /// </summary>
+    private static string WithoutOrigin(string line, RawClient client) =>
+        line.EndsWith(SetByClientSuffix, StringComparison.Ordinal)
+        && client.Parameters.ContainsKey(GetKey(line)["setting ".Length..])
+            ? line[..^SetByClientSuffix.Length]
+            : line;
+
+    private static string GetKey(string line) => line.Split(" = ")[0];
+
+    /// <summary>
+    /// Ignores empty custom settings, because PostgreSQL forgets the name only when the session ends. The same holds
+    /// for libraries that functions have loaded, and for the settings that these define. A value from the startup
+    /// packet counts like one that was set later. A prepared statement is compared by its own text, not by that of its
+    /// whole request.
+    /// </summary>
+    private static string BuildSessionSql(int names) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"""
+            select 'setting ' || name || ' = ' || setting || case when source in ('client', 'session') then '{SetByClientSuffix}' else '' end from pg_catalog.pg_settings
+                where not (name like '%.%' and source = 'default')
+            union all select 'custom setting ' || name || ' = ' || pg_catalog.current_setting(name, true) from (
+                select prefix || '.' || word from pg_catalog.unnest(array['hidden', 'app']) prefix, pg_catalog.unnest(array['tenant', 'user_id']) word
+                union all select 'app.fresh' || i from pg_catalog.generate_series(1, {names}) i) custom(name) where pg_catalog.current_setting(name, true) <> ''
+            union all select 'current user = ' || current_user
+            union all select 'session user = ' || session_user
+            union all select 'role = ' || pg_catalog.current_setting('role')
+            union all select 'schemas = ' || pg_catalog.current_schemas(false)::text
+            union all select 'advisory lock ' || pg_catalog.concat_ws(' ', classid, objid, objsubid) || ' = ' || mode from pg_catalog.pg_locks where locktype = 'advisory' and pid = pg_catalog.pg_backend_pid()
+            union all select 'cursor ' || name || ' = ' || statement from pg_catalog.pg_cursors where is_holdable
+            union all select 'channel ' || name || ' = listening' from pg_catalog.pg_listening_channels() name
+            union all select 'prepared ' || name || ' = ' || coalesce(substring(statement from '(?i)prepare[^+]*[+][^1]*1'), statement) || parameter_types::text from pg_catalog.pg_prepared_statements where from_sql
+            union all select 'temporary ' || relname || ' = ' || relkind::text from pg_catalog.pg_class where relnamespace = pg_catalog.pg_my_temp_schema()
+            union all select 'temporary function ' || proname || ' = ' || prosrc from pg_catalog.pg_proc where pronamespace = pg_catalog.pg_my_temp_schema()
+            """
+        );
+}

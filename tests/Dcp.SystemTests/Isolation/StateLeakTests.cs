@@ -1,0 +1,96 @@
+using System.Globalization;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>
+/// A client must find the same state on a server as after a new login, plus its own changes. A case has the name of its
+/// vector and a number; <c>DCP_ISOLATION_CASE=trigger/17</c> runs only that one. The slow cases begin at
+/// <c>DCP_ISOLATION_SEED</c>, and <c>DCP_ISOLATION_COUNT</c> is their number for each vector.
+/// </summary>
+[Collection(nameof(IsolationFixture))]
+public sealed class StateLeakTests(IsolationFixture fixtures)
+{
+    private const int SlowCases = 300;
+    private const int SlowSeed = 1000;
+    private const int MaxReportedFailures = 3;
+
+    private static readonly string[]? s_only = Environment.GetEnvironmentVariable("DCP_ISOLATION_CASE")?.Split('/');
+
+    public static TheoryData<string> Vectors =>
+        [.. LeakVector.All.Select(vector => vector.Name).Where(name => s_only is null || s_only[0] == name)];
+
+    /// <summary>The plainest form: one message, and the client leaves. Everything else is tried by chance.</summary>
+    [Theory]
+    [MemberData(nameof(Vectors))]
+    public async Task A_setting_a_tenant_and_a_lock_end_with_their_client(string name)
+    {
+        var vector = LeakVector.All.Single(vector => vector.Name == name);
+        var fixture = await fixtures.GetForVectorAsync(vector);
+        List<string> differences = [];
+        foreach (var sample in StateKind.Samples.Where(sample => sample.Setting is not null || !vector.SettingsOnly))
+        {
+            var i = StateKind.All.IndexOf(sample);
+            // Only hidden statements keep the setting's name: no pooler may learn it from a statement.
+            var kind =
+                !vector.IsHidden && sample.IsCustom ? StateKind.Set(fixture.NextCustomName(), sample.Value) : sample;
+            await using (var client = await fixture.ConnectAsync(Users.Trust))
+            {
+                Assert.Equal("", await client.SendToBothAsync(SendMode.CreateSimple(vector, kind, i)));
+                await client.Pooled.TerminateAsync();
+            }
+
+            using var newClient = await fixture.ConnectNewClientAsync(Users.Trust);
+            var difference = (await ObservedSession.CaptureAsync(newClient, fixture.CustomNameCount)).Diff(
+                fixture.GetFreshSession(Users.Trust)
+            );
+            if (difference.Length == 0)
+                continue;
+            differences.Add($"{vector.Sql(kind, i)}, which does: {kind.Sql}\n{difference}");
+            await fixture.RestartAsync();
+        }
+
+        differences.AddRange(fixture.DrainFindings());
+        Assert.True(differences.Count == 0, $"The next client sees, after\n{string.Join('\n', differences)}");
+    }
+
+    [Theory]
+    [MemberData(nameof(Vectors))]
+    public Task Session_state_reaches_no_other_client(string vector) =>
+        s_only is null
+            ? RunAsync(vector, 0, LeakVector.All.Single(one => one.Name == vector).Cases)
+            : RunAsync(vector, int.Parse(s_only[1], CultureInfo.InvariantCulture), 1);
+
+    [Theory]
+    [MemberData(nameof(Vectors))]
+    [Trait("Category", "Slow")]
+    public Task Whatever_a_client_leaves_in_its_session_reaches_no_other_client(string vector)
+    {
+        Assert.SkipWhen(s_only is not null, "Only one case is asked for.");
+        var seed = Environment.GetEnvironmentVariable("DCP_ISOLATION_SEED");
+        var count = Environment.GetEnvironmentVariable("DCP_ISOLATION_COUNT");
+        return RunAsync(
+            vector,
+            seed is null ? SlowSeed : int.Parse(seed, CultureInfo.InvariantCulture),
+            count is null ? SlowCases : int.Parse(count, CultureInfo.InvariantCulture)
+        );
+    }
+
+    private async Task RunAsync(string name, int first, int count)
+    {
+        var vector = LeakVector.All.Single(vector => vector.Name == name);
+        var fixture = await fixtures.GetForVectorAsync(vector);
+        SortedDictionary<int, string> failures = [];
+        for (var number = first; number < first + count; number++)
+        {
+            if (await new IsolationCase(fixture, vector, number).RunAsync() is { Length: > 0 } failure)
+                failures[number] = failure;
+        }
+
+        var findings = string.Join('\n', fixture.DrainFindings());
+        Assert.True(
+            failures.Count == 0 && findings.Length == 0,
+            $"{failures.Count} of {count} cases failed: {string.Join(", ", failures.Keys)}\n\n{string.Join('\n', failures.Values.Take(MaxReportedFailures))}{findings}"
+        );
+    }
+}

@@ -1,0 +1,47 @@
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>A pooler with two servers for each database, and a database that is emptied for each use.</summary>
+public sealed class TwoServerFixture(PostgresFixture postgres) : IAsyncLifetime
+{
+    private string _database = "";
+    private NpgsqlConnection? _admin;
+    private PoolerProcess? _pooler;
+
+    /// <summary>The pooler's, or what stands in its place.</summary>
+    public int Port => _pooler?.Port ?? postgres.Port;
+
+    public async ValueTask InitializeAsync()
+    {
+        _database = await postgres.CreateDatabaseAsync();
+        _admin = await postgres.ConnectAsync(_database, Users.Admin);
+        await _admin.ExecuteAsync("set client_min_messages = error");
+        if (ConnectionPath.IsDirect)
+            return;
+        _pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(
+                postgres.Server,
+                ("pool_mode", ConnectionPath.PoolMode),
+                ("default_pool_size", ConnectionPath.PoolSize(2))
+            )
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_admin is not null)
+            await _admin.DisposeAsync();
+        if (_pooler is not null)
+            await _pooler.DisposeAsync();
+    }
+
+    internal async Task<string> EmptyDatabaseAsync()
+    {
+        await _admin!.ExecuteAsync(
+            "drop schema public cascade; create schema public; grant all on schema public to public"
+        );
+        return _database;
+    }
+}

@@ -1,0 +1,96 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>
+/// HAProxy with a file of its own kind, and dcp with what <c>dcp import</c> makes of the same file for other ports:
+/// whatever is asked of one is asked of the other.
+/// </summary>
+internal sealed class BalancerPair : IAsyncDisposable
+{
+    private readonly string _directory;
+
+    private BalancerPair(string directory, Balancer haproxy, Balancer dcp, ToolResult import)
+    {
+        _directory = directory;
+        Haproxy = haproxy;
+        Dcp = dcp;
+        Import = import;
+    }
+
+    internal Balancer Haproxy { get; }
+
+    internal Balancer Dcp { get; }
+
+    /// <summary>Result of the import; the translation is <see cref="ToolResult.Output"/>.</summary>
+    internal ToolResult Import { get; }
+
+    internal IEnumerable<Balancer> Balancers => [Haproxy, Dcp];
+
+    /// <param name="file">An haproxy.cfg with places for ports: <c>{in}</c> and the other names. HAProxy's statistics
+    /// are added.</param>
+    /// <param name="ports">Names of the ports that are bound, each of which is another for each of the two.</param>
+    internal static async Task<BalancerPair> StartAsync(string file, params string[] ports)
+    {
+        var haproxyPorts = ports.ToDictionary(name => name, _ => Ports.Reserve());
+        var dcpPorts = ports.ToDictionary(name => name, _ => Ports.Reserve());
+        var (haproxyStatsPort, dcpStatsPort) = (Ports.Reserve(), Ports.Reserve());
+        var directory = Directory.CreateTempSubdirectory("dcp-test-import-").FullName;
+        var path = Path.Combine(directory, "haproxy.cfg");
+        await File.WriteAllTextAsync(path, SubstitutePorts(file, dcpPorts));
+        var import = await DcpProcess.RunAsync(["import", path]);
+        import.EnsureSuccess();
+
+        HaproxyProcess? haproxy = null;
+        try
+        {
+            haproxy = await HaproxyProcess.StartAsync(
+                SubstitutePorts(file, haproxyPorts)
+                    + $"""
+
+                    listen statistics-of-the-test
+                      mode http
+                      bind 127.0.0.1:{haproxyStatsPort}
+                      timeout client 30s
+                      timeout server 30s
+                      timeout connect 5s
+                      stats enable
+                      stats uri /
+                    """,
+                haproxyStatsPort
+            );
+            PoolerConfig config = new()
+            {
+                ExtraSections = $"{import.Output}\n[web]\nlisten = 127.0.0.1:{dcpStatsPort}\n",
+            };
+            var pooler = await DcpProcess.StartAsync(config);
+            await pooler.WaitForLogAsync("process up");
+            await pooler.WaitForLogAsync("(web)");
+            return new BalancerPair(
+                directory,
+                new Balancer("HAProxy", haproxyPorts, haproxyStatsPort, () => haproxy.Log, haproxy),
+                new Balancer("dcp", dcpPorts, dcpStatsPort, () => pooler.Log, pooler),
+                import
+            );
+        }
+        catch
+        {
+            if (haproxy is not null)
+                await haproxy.DisposeAsync();
+            Directory.Delete(directory, recursive: true);
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Haproxy.DisposeAsync();
+        await Dcp.DisposeAsync();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private static string SubstitutePorts(string file, Dictionary<string, int> ports) =>
+        ports.Aggregate(file, (text, port) =>
+            text.Replace($"{{{port.Key}}}", $"{port.Value}", StringComparison.Ordinal)
+        );
+}

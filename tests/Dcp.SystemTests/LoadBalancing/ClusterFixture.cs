@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>A primary with two standbys that follow it by streaming.</summary>
+public sealed class ClusterFixture : IAsyncDisposable
+{
+    private static readonly TimeSpan s_replayTimeout = TimeSpan.FromSeconds(60);
+
+    private ClusterFixture(PostgresServer primary, PostgresServer[] standbys)
+    {
+        Primary = primary;
+        Standbys = standbys;
+    }
+
+    public PostgresServer Primary { get; }
+
+    public PostgresServer[] Standbys { get; }
+
+    public string Ports => $"{Primary.Port},{Standbys[0].Port},{Standbys[1].Port}";
+
+    public static async Task<ClusterFixture> StartAsync()
+    {
+        var primary = await PostgresServer.StartAsync(
+            new PostgresOptions
+            {
+                Hba = PostgresOptions.HbaForStandbys,
+
+                // Keeps all WAL that a standby has not copied yet.
+                Settings = new Dictionary<string, string> { ["wal_keep_size"] = "256MB" },
+            }
+        );
+        try
+        {
+            return new ClusterFixture(
+                primary,
+                await Task.WhenAll(primary.StartStandbyAsync(), primary.StartStandbyAsync())
+            );
+        }
+        catch
+        {
+            await primary.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>A pooler's entry for all three hosts.</summary>
+    public PoolerConfig CreateConfig(string keys, params (string Name, object Value)[] settings)
+    {
+        var config = PoolerConfig.For(Primary, settings);
+        config.Databases.Clear();
+        config.Databases["app"] = $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={Ports} {keys}";
+        return config;
+    }
+
+    /// <summary>
+    /// Waits until both standbys have everything that the primary has executed so far, including data that is not yet
+    /// in its log. No other part of the cluster waits for this.
+    /// </summary>
+    public async Task WaitForReplayAsync()
+    {
+        await using var primary = await Primary.ConnectAsync("app", Users.Trust);
+        var walPosition = (await primary.ScalarAsync("select pg_current_wal_insert_lsn()::text"))!;
+        foreach (var standby in Standbys)
+        {
+            await using var connection = await standby.ConnectAsync("app", Users.Trust);
+            var clock = Stopwatch.StartNew();
+            while (
+                await connection.ScalarAsync(
+                    $"select coalesce(pg_last_wal_replay_lsn() >= '{walPosition}'::pg_lsn, false)::text"
+                ) != "true"
+            )
+            {
+                Assert.True(
+                    clock.Elapsed < s_replayTimeout,
+                    $"The standby at port {standby.Port} has not copied up to {walPosition} within {s_replayTimeout}."
+                );
+                await Task.Delay(20, TestContext.Current.CancellationToken);
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var standby in Standbys)
+            await standby.DisposeAsync();
+        await Primary.DisposeAsync();
+    }
+}

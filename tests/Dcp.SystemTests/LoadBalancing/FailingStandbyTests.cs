@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>
+/// One application writes through one dcp and reads through another, while standbys pause, crash and freeze, and one is
+/// promoted. No read misses a confirmed write.
+/// </summary>
+public sealed class FailingStandbyTests
+{
+    private const string ReadSql = "select max(n) || ' ' || pg_catalog.current_setting('port') from t";
+
+    private readonly ConcurrentQueue<string> _faults = new();
+    private readonly ConcurrentDictionary<int, int> _reads = new();
+    private volatile int _confirmed;
+    private volatile bool _isSwitching;
+    private volatile bool _isFinished;
+
+    [Fact]
+    public async Task A_pool_sees_its_writes_whatever_happens_to_the_hosts()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        var (first, second) = (cluster.Standbys[0], cluster.Standbys[1]);
+        await RunAsync(cluster.Primary, "create table t as select 0 n; grant all on t to public");
+        await RunAsync(cluster.Primary, $"alter role {Users.Trust} set synchronous_commit = on");
+        await cluster.WaitForReplayAsync();
+        var config = cluster.CreateConfig(
+            "reads=statement check_user=postgres",
+            ("default_pool_size", 4),
+            ("server_login_retry", 1)
+        );
+        await using var one = await DcpProcess.StartAsync(config);
+        config.Settings[PoolerConfig.Reactors] = "3";
+        await using var other = await DcpProcess.StartAsync(config);
+        var work = Task.WhenAll(
+            LoopAsync(one, WriteAsync),
+            LoopAsync(one, ReadAsync),
+            LoopAsync(other, ReadAsync),
+            LoopAsync(other, ReadAsync)
+        );
+        try
+        {
+            await WaitUntilReadOnAsync(first, second);
+            await RunAsync(first, "select pg_wal_replay_pause()");
+            await WaitUntilReadOnAsync(second);
+            await first.KillAsync();
+            await WaitUntilReadOnAsync(second);
+            await first.RestartAsync();
+            await WaitUntilReadOnAsync(first, second);
+            second.Freeze(true);
+            await WaitUntilReadOnAsync(first);
+            await other.WaitForLogAsync($"server app/127.0.0.1:{second.Port}");
+            second.Freeze(false);
+            await WaitUntilReadOnAsync(first, second);
+
+            // A primary that shuts down sends all of its log to its standbys first.
+            _isSwitching = true;
+            await cluster.Primary.StopAsync();
+            await first.PromoteAsync();
+            await RunAsync(
+                second,
+                $"alter system set primary_conninfo = 'host=127.0.0.1 port={first.Port} user={Users.Admin}'"
+            );
+            await RunAsync(second, "select pg_reload_conf()");
+            var before = _confirmed;
+            while (_confirmed < before + 5 && _faults.IsEmpty)
+                await Task.Delay(20, TestContext.Current.CancellationToken);
+            await WaitUntilReadOnAsync(second);
+        }
+        finally
+        {
+            _isFinished = true;
+            await work;
+        }
+
+        Assert.True(_faults.IsEmpty, string.Join('\n', _faults) + one.Log + other.Log);
+    }
+
+    private static async Task RunAsync(PostgresServer server, string sql)
+    {
+        await using var admin = await server.ConnectAsync("app", Users.Admin);
+        await admin.ExecuteAsync(sql);
+    }
+
+    private async Task WaitUntilReadOnAsync(params PostgresServer[] hosts)
+    {
+        _reads.Clear();
+        var limit = DateTime.UtcNow + TimeSpan.FromMinutes(2);
+        while (_faults.IsEmpty && hosts.Any(host => _reads.GetValueOrDefault(host.Port) < 20))
+        {
+            Assert.True(DateTime.UtcNow < limit, $"reads by port: {string.Join(' ', _reads)}");
+            await Task.Delay(20, TestContext.Current.CancellationToken);
+        }
+    }
+
+    /// <summary>Errors are only allowed from the shutdown of the primary on.</summary>
+    private async Task LoopAsync(PoolerProcess pooler, Func<NpgsqlConnection, Task> step)
+    {
+        while (!_isFinished)
+        {
+            try
+            {
+                await using var client = await pooler.ConnectAsync();
+                for (; !_isFinished; await Task.Delay(10, CancellationToken.None))
+                    await step(client);
+            }
+            catch (NpgsqlException exception)
+            {
+                if (!_isSwitching)
+                    _faults.Enqueue(exception.Message);
+                await Task.Delay(50, CancellationToken.None);
+            }
+        }
+    }
+
+    private async Task WriteAsync(NpgsqlConnection client)
+    {
+        var next = _confirmed + 1;
+        await client.ExecuteAsync($"insert into t values ({next})");
+        _confirmed = next;
+        await Task.Delay(20, CancellationToken.None);
+    }
+
+    private async Task ReadAsync(NpgsqlConnection client)
+    {
+        var min = _confirmed;
+        var cells = Array.ConvertAll((await client.ScalarAsync(ReadSql))!.Split(' '), cell =>
+            int.Parse(cell, CultureInfo.InvariantCulture)
+        );
+        if (cells[0] < min)
+            _faults.Enqueue($"port {cells[1]} has answered {cells[0]} after the commit of {min}");
+        _reads.AddOrUpdate(cells[1], 1, (_, count) => count + 1);
+    }
+}

@@ -1,0 +1,63 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>A server that says its word to each connection and keeps it open until the other side leaves.</summary>
+internal sealed class GreetingServer : IAsyncDisposable
+{
+    private readonly LoopbackServer _server;
+
+    /// <param name="greeting">The text it sends; may change.</param>
+    /// <param name="port">Port to listen on; null for any free one.</param>
+    internal GreetingServer(string greeting, int? port = null)
+    {
+        Greeting = greeting;
+        _server = new LoopbackServer(ServeAsync, port);
+    }
+
+    internal string Greeting { get; set; }
+
+    /// <summary>Closes each connection when its word is said, as an agent does.</summary>
+    internal bool ClosesAfterGreeting { get; init; }
+
+    internal int Port => _server.Port;
+
+    /// <summary>Connects to a port and gives the first byte that is said there; the connection stays open.</summary>
+    internal static async Task<(Socket Socket, char Name)> ReadGreetingAsync(int port)
+    {
+        Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
+        var name = new byte[1];
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        limit.CancelAfter(TimeSpan.FromSeconds(60));
+        return (socket, await socket.ReceiveAsync(name, limit.Token) == 1 ? (char)name[0] : '-');
+    }
+
+    /// <summary>
+    /// The names that so many connections get, one after the other; each is closed before the next begins.
+    /// </summary>
+    internal static async Task<string> ReadGreetingsAsync(int port, int count)
+    {
+        StringBuilder names = new();
+        for (var i = 0; i < count; i++)
+        {
+            var (socket, name) = await ReadGreetingAsync(port);
+            names.Append(name);
+            socket.Dispose();
+        }
+
+        return names.ToString();
+    }
+
+    public ValueTask DisposeAsync() => _server.DisposeAsync();
+
+    private async Task ServeAsync(Socket socket, CancellationToken stopToken)
+    {
+        await socket.SendAsync(Encoding.ASCII.GetBytes(Greeting), stopToken);
+        var buffer = new byte[256];
+        while (!ClosesAfterGreeting && await socket.ReceiveAsync(buffer, stopToken) > 0) { }
+    }
+}

@@ -1,0 +1,92 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>An HTTP health check endpoint of a node: 200 for the configured paths, 503 for all others.</summary>
+internal sealed class HealthEndpoint : IAsyncDisposable
+{
+    private readonly TcpListener _listener;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _loop;
+    private bool _isDisposed;
+
+    internal HealthEndpoint(params string[] healthyPaths)
+        : this(IPAddress.Loopback, Ports.Reserve(), healthyPaths) { }
+
+    internal HealthEndpoint(IPAddress address, int port, params string[] healthyPaths)
+    {
+        HealthyPaths = healthyPaths;
+        _listener = new TcpListener(address, port);
+        _listener.Start();
+        Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
+        _loop = AcceptAsync();
+    }
+
+    /// <summary>May change.</summary>
+    internal string[] HealthyPaths { get; set; }
+
+    /// <summary>The text of a 503 response.</summary>
+    internal string Reason { get; init; } = "";
+
+    internal int Port { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_isDisposed)
+            return;
+        _isDisposed = true;
+        await _stop.CancelAsync();
+        await _loop;
+        _listener.Stop();
+        _stop.Dispose();
+    }
+
+    private async Task AcceptAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                using var socket = await _listener.AcceptSocketAsync(_stop.Token);
+                await RespondAsync(socket);
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
+        {
+            // Stopped.
+        }
+    }
+
+    private async Task RespondAsync(Socket socket)
+    {
+        var buffer = new byte[4096];
+        var length = 0;
+        try
+        {
+            while (!Encoding.ASCII.GetString(buffer, 0, length).Contains("\r\n\r\n", StringComparison.Ordinal))
+            {
+                var received = await socket.ReceiveAsync(buffer.AsMemory(length), _stop.Token);
+                if (received == 0)
+                    return;
+                length += received;
+            }
+
+            var isHealthy = HealthyPaths.Contains(Encoding.ASCII.GetString(buffer, 0, length).Split(' ')[1]);
+            var body = isHealthy ? "" : Reason;
+            await socket.SendAsync(
+                Encoding.ASCII.GetBytes(
+                    $"HTTP/1.0 {(isHealthy ? "200 OK" : "503 Service Unavailable")}\r\nContent-Length: {body.Length}\r\n\r\n{body}"
+                ),
+                _stop.Token
+            );
+            socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (SocketException)
+        {
+            // Who asked has gone.
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>Strong reads on real standbys, while a transaction stays open and keeps writing.</summary>
+public sealed class OpenTransactionTests
+{
+    [Fact]
+    public async Task Reads_use_the_standbys_and_miss_no_commit()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        await using var admin = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await admin.ExecuteAsync("create table t (a int); create table batch (a int); grant select on t to public");
+        await cluster.WaitForReplayAsync();
+
+        // Then only commits that wait for the disk bring the log to the standbys.
+        await admin.ExecuteAsync("alter system set wal_writer_delay = '10s'");
+        await admin.ExecuteAsync("select pg_reload_conf()");
+        await using var pooler = await DcpProcess.StartAsync(
+            cluster.CreateConfig($"reads=statement check_user={Users.Trust} reads_wait=1s max_lag=60s")
+        );
+        await using var reader = await pooler.ConnectAsync();
+        while (await ReadAsync() != "0 on")
+            await Task.Delay(20, TestContext.Current.CancellationToken);
+
+        await using var batch = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await batch.ExecuteAsync("begin; insert into batch values (0)");
+        for (var rows = 1; rows <= 10; rows++)
+        {
+            await admin.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");
+            await admin.ExecuteAsync("begin; insert into t values (0); rollback");
+            await batch.ExecuteAsync("savepoint s; insert into batch values (1); release s");
+            Assert.Equal($"{rows} on", await ReadAsync());
+        }
+
+        // The standbys have all that is on the disk, and the newest transaction, but not this older one.
+        await admin.ExecuteAsync("set synchronous_commit = off; begin; insert into t values (1)");
+        await using var newer = await cluster.Primary.ConnectAsync("app", Users.Admin);
+        await newer.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");
+        Assert.Equal("11 on", await ReadAsync());
+        await admin.ExecuteAsync("commit");
+        Assert.StartsWith("12 ", await ReadAsync(), StringComparison.Ordinal);
+
+        Task<string?> ReadAsync() =>
+            reader.ScalarAsync("select count(*) || ' ' || pg_catalog.current_setting('in_hot_standby') from t");
+    }
+}

@@ -1,0 +1,116 @@
+using System.Runtime.CompilerServices;
+using Dcp.SystemTests.Support;
+using Dcp.SystemTests.Support.Patroni;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>
+/// dcp with the configuration of docs/patroni.md, in front of Patroni, while hosts fail. A row whose commit a client
+/// sees confirmed after the fault must never be lost, however long the failover takes. Rows that the old primary had
+/// confirmed before, and not yet sent to a standby, are lost with any pooler. <c>./test --slow --filter
+/// PatroniTests</c> prints the stats, a row for each fault.
+/// </summary>
+[Trait("Category", "Slow")]
+public sealed class PatroniTests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan s_freezeDuration = TimeSpan.FromSeconds(40);
+
+    [Fact]
+    public Task A_switchover_loses_no_confirmed_commit() =>
+        RunAsync(
+            async (cluster, pooler, load, primary) =>
+            {
+                await cluster.SwitchOverAsync(primary);
+                load.RecordFault();
+                var next = await cluster.WaitForNewPrimaryAsync(primary);
+                await cluster.WaitUntilHealthyAsync();
+
+                // Reads leave the new primary for the standbys.
+                await pooler.WaitForConsoleAsync("SHOW SERVERS", servers =>
+                    !servers.Split('\n').Any(line => line.Contains("|app_ro|") && line.Contains(next.Address))
+                );
+            }
+        );
+
+    [Fact]
+    public Task A_killed_primary_loses_no_later_commit() =>
+        RunAsync(
+            async (cluster, _, load, primary) =>
+            {
+                primary.Kill();
+                load.RecordFault();
+                await cluster.WaitForNewPrimaryAsync(primary);
+            }
+        );
+
+    [Fact]
+    public Task A_primary_that_freezes_and_resumes_loses_no_later_commit() =>
+        RunAsync(
+            async (cluster, _, load, primary) =>
+            {
+                primary.Freeze(true);
+                load.RecordFault();
+                var frozen = Task.Delay(s_freezeDuration, TestContext.Current.CancellationToken);
+                await cluster.WaitForNewPrimaryAsync(primary);
+                await frozen;
+                primary.Freeze(false);
+                await cluster.WaitUntilHealthyAsync();
+            }
+        );
+
+    [Fact]
+    public Task A_frozen_postmaster_with_working_sessions_loses_no_later_commit() =>
+        RunAsync(
+            async (_, _, load, primary) =>
+            {
+                primary.FreezePostmaster(true);
+                load.RecordFault();
+                await Task.Delay(s_freezeDuration, TestContext.Current.CancellationToken);
+                primary.FreezePostmaster(false);
+            }
+        );
+
+    [Fact]
+    public Task A_killed_standby_loses_no_commit() =>
+        RunAsync(
+            async (cluster, _, load, primary) =>
+            {
+                cluster.Hosts.First(host => !ReferenceEquals(host, primary)).Kill();
+                load.RecordFault();
+                await Task.Delay(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+            }
+        );
+
+    [Fact]
+    public Task Standbys_that_stop_replaying_lose_no_commit() =>
+        RunAsync(
+            async (cluster, _, load, primary) =>
+            {
+                var standbys = cluster.Hosts.Where(host => !ReferenceEquals(host, primary)).ToArray();
+                foreach (var standby in standbys)
+                    standby.FreezeReplay(true);
+                load.RecordFault();
+                await Task.Delay(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+                foreach (var standby in standbys)
+                    standby.FreezeReplay(false);
+            }
+        );
+
+    private async Task RunAsync(
+        Func<PatroniCluster, PoolerProcess, FailoverLoad, PatroniHost, Task> fault,
+        [CallerMemberName] string name = ""
+    )
+    {
+        await using var cluster = await PatroniCluster.StartAsync();
+        await using var pooler = await DcpProcess.StartAsync(PatroniGuide.ConfigFor(cluster));
+        await using var load = await FailoverLoad.StartAsync(pooler);
+        // A new primary without the table would not be the fault that is tried.
+        await cluster.WaitUntilReplayedAsync();
+        var primary = await cluster.WaitForPrimaryAsync();
+        await fault(cluster, pooler, load, primary);
+        await load.WaitForWritesAsync();
+        var stats = await load.FinishAsync(await cluster.WaitForPrimaryAsync());
+        output.WriteLine(stats.Describe(name));
+        Assert.True(stats.Lost == 0, $"{stats.Lost} acknowledged rows are lost.\n{pooler.Log}");
+    }
+}

@@ -1,0 +1,125 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>
+/// All six values of target_session_attrs, on a real primary with two standbys, compared with libpq's own choice.
+/// </summary>
+public sealed class SessionAttrsTests
+{
+    private const string IsStandbySql = "select pg_is_in_recovery()";
+    private static readonly string[] s_attrs =
+    [
+        "any",
+        "read-write",
+        "read-only",
+        "primary",
+        "standby",
+        "prefer-standby",
+    ];
+
+    [Fact]
+    public async Task Pools_find_what_libpq_finds()
+    {
+        await using var cluster = await ClusterFixture.StartAsync();
+        var config = cluster.CreateConfig("", ("default_pool_size", 3));
+        var reversed = string.Join(',', cluster.Ports.Split(',').Reverse());
+        foreach (var attrs in s_attrs)
+        {
+            // Whatever is asked for does not stand in front.
+            var ports = attrs is "read-write" or "primary" ? reversed : cluster.Ports;
+            config.Databases[attrs] =
+                $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={ports} dbname=app load_balance_hosts=disable target_session_attrs={attrs}";
+        }
+
+        // Databases that match get a long time limit. For those without a match, a short one keeps the test fast.
+        await using var waitingPooler = await DcpProcess.StartAsync(config);
+        config.Settings["query_wait_timeout"] = "4";
+        await using var failFastPooler = await DcpProcess.StartAsync(config);
+        await CompareAsync(
+            cluster,
+            waitingPooler,
+            failFastPooler,
+            [
+                ("read-write", "f"),
+                ("read-only", "t"),
+                ("primary", "f"),
+                ("standby", "t"),
+                ("prefer-standby", "t"),
+                ("any", null),
+            ]
+        );
+
+        // A primary that takes no writes is a primary still, and read-only.
+        await using (var direct = await cluster.Primary.ConnectAsync("app", "postgres"))
+        {
+            await direct.ExecuteAsync("alter system set default_transaction_read_only = on");
+            await direct.ScalarAsync("select pg_reload_conf()");
+        }
+
+        // The server heeds the signal in its own time, and new connections only from then on.
+        while (await ReadOnlyAsync(cluster.Primary) != "on")
+            await Task.Delay(20, TestContext.Current.CancellationToken);
+
+        foreach (var pooler in (PoolerProcess[])[waitingPooler, failFastPooler])
+            (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
+        await CompareAsync(
+            cluster,
+            waitingPooler,
+            failFastPooler,
+            [("read-write", "-"), ("primary", "f"), ("read-only", null), ("standby", "t")]
+        );
+
+        foreach (var standby in cluster.Standbys)
+            await standby.KillAsync();
+        await CompareAsync(
+            cluster,
+            waitingPooler,
+            failFastPooler,
+            [
+                ("standby", "-"),
+                ("prefer-standby", "f"),
+                ("primary", "f"),
+                ("any", "f"),
+                ("read-only", "f"),
+                ("read-write", "-"),
+            ]
+        );
+    }
+
+    private static async Task<string?> ReadOnlyAsync(PostgresServer server)
+    {
+        await using var connection = await server.ConnectAsync("app", Users.Trust);
+        return await connection.ScalarAsync("show default_transaction_read_only");
+    }
+
+    /// <param name="expected">The expected answer for each; <c>-</c>: no server matches; null: any answer is
+    /// correct.</param>
+    private static async Task CompareAsync(
+        ClusterFixture cluster,
+        PoolerProcess waitingPooler,
+        PoolerProcess failFastPooler,
+        (string Attrs, string? Answer)[] expected
+    )
+    {
+        foreach (var (attrs, response) in expected)
+        {
+            var pooler = response == "-" ? failFastPooler : waitingPooler;
+            var libpq = await Tool.PsqlAsync(
+                $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={cluster.Ports} dbname=app user={Users.Trust} sslmode=disable target_session_attrs={attrs}",
+                IsStandbySql
+            );
+            var pool = await Tool.PsqlAsync(pooler.Conninfo(attrs), IsStandbySql);
+            Assert.True(
+                response is null || FormatResult(libpq) == response,
+                $"libpq, {attrs}: {libpq.Output}{libpq.Error}"
+            );
+            Assert.True(
+                response is null ? pool.ExitCode == 0 : FormatResult(pool) == response,
+                $"dcp, {attrs}: {pool.Output}{pool.Error}\n{pooler.Log}"
+            );
+        }
+    }
+
+    private static string FormatResult(ToolResult result) => result.ExitCode == 0 ? result.Output.Trim() : "-";
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>A server that came back is filled gradually, as HAProxy fills it.</summary>
+public sealed class SlowStartTests
+{
+    [Fact]
+    public async Task A_recovered_server_gets_its_share_gradually()
+    {
+        var restartedPort = Support.Ports.Reserve();
+        await using GreetingServer steady = new("s");
+        GreetingServer restarted = new("b", restartedPort);
+        await using var balancers = await BalancerPair.StartAsync(
+            $"""
+            defaults
+              mode tcp
+              timeout connect 5s
+              timeout client 60s
+              timeout server 60s
+              timeout check 10s
+            listen in
+              bind 127.0.0.1:{"{in}"}
+              balance roundrobin
+              server steady 127.0.0.1:{steady.Port} weight 100
+              server back 127.0.0.1:{restartedPort} weight 100 check inter 2s fastinter 100ms downinter 200ms rise 1 fall 2 slowstart 10s
+            """,
+            "in"
+        );
+        try
+        {
+            // A start is none: what has not been down has its whole share.
+            foreach (var balancer in balancers.Balancers)
+            {
+                await balancer.WaitForAsync("in/back", "UP");
+                Assert.Equal(
+                    (balancer, "bbbbbsssss"),
+                    (balancer, Sorted(await GreetingServer.ReadGreetingsAsync(balancer["in"], 10)))
+                );
+            }
+
+            await restarted.DisposeAsync();
+            foreach (var balancer in balancers.Balancers)
+            {
+                await balancer.WaitForAsync("in/back", "DOWN");
+                Assert.Equal(
+                    (balancer, "ssssssssss"),
+                    (balancer, await GreetingServer.ReadGreetingsAsync(balancer["in"], 10))
+                );
+            }
+
+            restarted = new GreetingServer("b", restartedPort);
+            foreach (var balancer in balancers.Balancers)
+            {
+                await balancer.WaitForAsync("in/back", "UP");
+                var early = await GreetingServer.ReadGreetingsAsync(balancer["in"], 20);
+                var share = await GetWeightAsync(balancer);
+                // Only where the machine let us ask in time.
+                if (share < 50)
+                    Assert.True(
+                        early.Count(name => name == 'b') < 8,
+                        $"{balancer} sent {early} while the share was {share} of 100"
+                    );
+            }
+
+            foreach (var balancer in balancers.Balancers)
+            {
+                await balancer.GetStatsAsync(rows =>
+                    rows["in/back"]["weight"] == "100" && rows["in/back"]["throttle"].Length == 0
+                );
+                Assert.Equal(
+                    (balancer, "bbbbbsssss"),
+                    (balancer, Sorted(await GreetingServer.ReadGreetingsAsync(balancer["in"], 10)))
+                );
+            }
+        }
+        finally
+        {
+            await restarted.DisposeAsync();
+        }
+    }
+
+    private static async Task<double> GetWeightAsync(Balancer balancer)
+    {
+        var row = (await balancer.GetStatsAsync())["in/back"];
+        Assert.True(
+            row["weight"] == "100" || row["throttle"].Length > 0,
+            $"{balancer} has the weight {row["weight"]} and the throttle '{row["throttle"]}'"
+        );
+        return double.Parse(row["weight"], CultureInfo.InvariantCulture);
+    }
+
+    private static string Sorted(string text) => string.Concat(text.Order());
+}

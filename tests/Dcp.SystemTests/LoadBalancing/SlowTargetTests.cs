@@ -1,0 +1,216 @@
+using System.Globalization;
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>
+/// A target with slow answers: it gets fewer connections, it is marked down when its checks exceed their time limit,
+/// and its existing clients do not notice.
+/// </summary>
+public sealed class SlowTargetTests(PostgresFixture postgres)
+{
+    private static readonly TimeSpan s_slow = TimeSpan.FromSeconds(0.4);
+    private static readonly TimeSpan s_tooSlow = TimeSpan.FromSeconds(4);
+
+    [Fact]
+    public async Task Late_checks_count_by_fall_and_rise()
+    {
+        await using SlowRelay checks = new(postgres.Port)
+        {
+            SilentConnections = new HashSet<int> { 2, 4, 5, 7 },
+        };
+        var config = PoolerConfig.For(postgres.Server);
+        config.ExtraSections = $"""
+            [frontend in]
+            bind = 127.0.0.1:{Ports.Reserve()}
+            server one = 127.0.0.1:{postgres.Port} check=pgsql://:{checks.Port} check_user=postgres inter=1s fastinter=100 downinter=100 check_timeout=4s fall=2 rise=2
+            """;
+        await using var pooler = await DcpProcess.StartAsync(config);
+
+        var row = await WaitForRowAsync(pooler, "in|frontend|one|", cells => cells[19].Length >= 9);
+
+        // One late answer is none too many, two in a row are; and it takes two in a row to be back.
+        Assert.StartsWith("+-+--+-++", row[19], StringComparison.Ordinal);
+        Assert.Equal(("UP", "4", "1"), (row[4], row[20], row[21]));
+        await pooler.WaitForLogAsync("server in/one is UP");
+        string[] changes =
+        [
+            .. pooler.Log.Split('\n').Where(line => line.Contains("server in/one is", StringComparison.Ordinal)),
+        ];
+        Assert.Equal(2, changes.Length);
+        Assert.Contains("is DOWN, reason: L7TOUT", changes[0], StringComparison.Ordinal);
+        Assert.Contains("is UP", changes[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_frontend_prefers_the_fast_target_and_drops_the_slow_one_when_checks_time_out()
+    {
+        await using SlowRelay slow = new(postgres.Port) { Delay = s_slow };
+        await using SlowRelay fast = new(postgres.Port);
+        var port = Ports.Reserve();
+        var config = PoolerConfig.For(postgres.Server);
+        config.ExtraSections = $"""
+            [frontend in]
+            bind = 127.0.0.1:{port}
+            balance = leastconn
+            default_server = check=pgsql check_user=postgres inter=500 fastinter=200 check_timeout=3s fall=2 rise=2
+            server slow = 127.0.0.1:{slow.Port}
+            server fast = 127.0.0.1:{fast.Port}
+            """;
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await pooler.WaitForLogAsync("process up");
+        await using var held = await HoldSlowAsync(port, slow);
+
+        var before = await GetSelectionCountsAsync(pooler, "in|frontend|");
+        await ConnectAsync(port, 80);
+        var after = await GetSelectionCountsAsync(pooler, "in|frontend|");
+        int[] counts = [after[0] - before[0], after[1] - before[1]];
+        Assert.Equal(80, counts.Sum());
+        Assert.True(counts[0] > 0 && counts[1] > 2 * counts[0], $"slow: {counts[0]}, fast: {counts[1]}");
+        Assert.Equal("UP", (await WaitForRowAsync(pooler, "in|frontend|slow|", _ => true))[4]);
+
+        slow.Delay = s_tooSlow;
+        await WaitForRowAsync(pooler, "in|frontend|slow|", cells => cells[4] == "DOWN");
+        await pooler.WaitForLogAsync("server in/slow is DOWN, reason: L7TOUT");
+        before = await GetSelectionCountsAsync(pooler, "in|frontend|");
+        await ConnectAsync(port, 20);
+        after = await GetSelectionCountsAsync(pooler, "in|frontend|");
+        Assert.Equal([0, 20], [after[0] - before[0], after[1] - before[1]]);
+        Assert.Equal("1", await held.ScalarAsync("select 1"));
+
+        slow.Delay = TimeSpan.Zero;
+        await WaitForRowAsync(pooler, "in|frontend|slow|", cells => cells[4] == "UP");
+        before = after;
+        await ConnectAsync(port, 20);
+        after = await GetSelectionCountsAsync(pooler, "in|frontend|");
+        Assert.True(after[0] > before[0], "the target that is in time again gets nothing");
+    }
+
+    [Fact]
+    public async Task A_pool_avoids_a_slow_host_until_it_is_fast_again()
+    {
+        await using SlowRelay slow = new(postgres.Port) { Delay = s_slow };
+        await using SlowRelay fast = new(postgres.Port);
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 6), ("server_idle_timeout", 600));
+        config.Databases["app"] =
+            $"host=127.0.0.1,127.0.0.1 port={slow.Port},{fast.Port} load_balance_hosts=leastconn check=query check_user=postgres "
+            + "inter=500ms fastinter=200ms check_timeout=3s fall=2 rise=2";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        var name = $"app|database|127.0.0.1:{slow.Port}|";
+        await QueryAsync(pooler, 12, 10);
+        await WaitForServersAsync(pooler, [3, 3]);
+
+        (long Slow, long Fast) before = (slow.ResponseCount, fast.ResponseCount);
+        await QueryAsync(pooler, 12, 25);
+        Assert.True(
+            fast.ResponseCount - before.Fast > 2 * (slow.ResponseCount - before.Slow),
+            $"slow: {slow.ResponseCount - before.Slow}, fast: {fast.ResponseCount - before.Fast}"
+        );
+        Assert.Equal("UP", (await WaitForRowAsync(pooler, name, _ => true))[4]);
+
+        slow.Delay = s_tooSlow;
+        await WaitForRowAsync(pooler, name, cells => cells[4] == "DOWN");
+        await pooler.WaitForLogAsync($"server app/127.0.0.1:{slow.Port} is DOWN, reason: L6TOUT");
+        await WaitForServersAsync(pooler, [0, 3]);
+        await QueryAsync(pooler, 12, 10);
+        Assert.Equal("0", (await WaitForRowAsync(pooler, name, _ => true))[8]);
+
+        slow.Delay = TimeSpan.Zero;
+        await WaitForRowAsync(pooler, name, cells => cells[4] == "UP");
+        await QueryAsync(pooler, 12, 10);
+        await WaitForServersAsync(pooler, [3, 3]);
+    }
+
+    /// <summary>A client whose server is the slow one.</summary>
+    private static async Task<NpgsqlConnection> HoldSlowAsync(int port, SlowRelay slow)
+    {
+        while (true)
+        {
+            var connection = await Connections.OpenAsync(port, "app", Users.Trust);
+            var before = slow.ResponseCount;
+            await connection.ScalarAsync("select 1");
+            if (slow.ResponseCount > before)
+                return connection;
+            await connection.DisposeAsync();
+        }
+    }
+
+    /// <summary>Eight clients at a time that connect, ask and leave; none may fail.</summary>
+    private static async Task ConnectAsync(int port, int times)
+    {
+        var left = times;
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(async _ =>
+                {
+                    while (Interlocked.Decrement(ref left) >= 0)
+                    {
+                        await using var connection = await Connections.OpenAsync(port, "app", Users.Trust);
+                        Assert.Equal("1", await connection.ScalarAsync("select 1"));
+                    }
+                })
+        );
+    }
+
+    /// <summary>So many clients, each of which asks so many times; none may fail.</summary>
+    private static Task QueryAsync(PoolerProcess pooler, int clients, int times) =>
+        Task.WhenAll(
+            Enumerable
+                .Range(0, clients)
+                .Select(async _ =>
+                {
+                    await using var connection = await pooler.ConnectAsync();
+                    for (var i = 0; i < times; i++)
+                        Assert.Equal("1", await connection.ScalarAsync("select 1"));
+                })
+        );
+
+    /// <summary>Connections that each target was given so far.</summary>
+    private static async Task<int[]> GetSelectionCountsAsync(PoolerProcess pooler, string owner) =>
+        [.. (await GetRowsAsync(pooler, owner)).Select(cells => int.Parse(cells[11], CultureInfo.InvariantCulture))];
+
+    /// <summary>Until each host has so many servers, at least.</summary>
+    private static async Task WaitForServersAsync(PoolerProcess pooler, int[] expected)
+    {
+        string[][] rows = [];
+        for (var i = 0; i < 600; i++)
+        {
+            rows = await GetRowsAsync(pooler, "app|database|");
+            int[] servers = [.. rows.Select(cells => int.Parse(cells[8], CultureInfo.InvariantCulture))];
+            if (servers.Zip(expected).All(pair => pair.Second == 0 ? pair.First == 0 : pair.First >= pair.Second))
+                return;
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+        }
+
+        Assert.Fail($"{string.Join('\n', rows.Select(cells => string.Join('|', cells)))}\n{pooler.Log}");
+    }
+
+    private static async Task<string[]> WaitForRowAsync(
+        PoolerProcess pooler,
+        string prefix,
+        Predicate<string[]> condition
+    )
+    {
+        string[] row = [];
+        for (var i = 0; i < 600; i++)
+        {
+            row = (await GetRowsAsync(pooler, prefix)).Single();
+            if (condition(row))
+                return row;
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+        }
+
+        Assert.Fail($"{string.Join('|', row)}\n{pooler.Log}");
+        return row;
+    }
+
+    private static async Task<string[][]> GetRowsAsync(PoolerProcess pooler, string prefix) =>
+        [
+            .. (await pooler.ConsoleAsync("SHOW TARGETS"))
+                .EnsureSuccess()
+                .Lines.Where(line => line.StartsWith(prefix, StringComparison.Ordinal))
+                .Select(line => line.Split('|')),
+        ];
+}

@@ -1,0 +1,272 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Dcp.SystemTests.LoadBalancing;
+
+/// <summary>
+/// The time limits of a frontend on real sockets, compared with HAProxy with the same file: the closed connections,
+/// their limits, the events on both sides and the log. Only the order of events is compared.
+/// </summary>
+public sealed class TimeoutTests : IDisposable
+{
+    private const string Defaults = """
+        global
+          log stdout format raw daemon
+        defaults
+          mode tcp
+          log global
+          option tcplog
+          timeout connect 5s
+          timeout client 60s
+          timeout server 60s
+
+        """;
+
+    private readonly TcpListener _target = new(IPAddress.Loopback, 0);
+
+    public TimeoutTests() => _target.Start();
+
+    private int Target => ((IPEndPoint)_target.LocalEndpoint).Port;
+
+    public void Dispose() => _target.Dispose();
+
+    [Theory]
+    [InlineData("timeout client 3s", "in/one cD")]
+    [InlineData("timeout server 3s", "in/one sD")]
+    [InlineData("timeout tunnel 3s", "in/one cD")]
+    public async Task An_idle_connection_is_closed_by_the_shorter_timeout(string limit, string end)
+    {
+        await using var balancers = await StartAsync(
+            $"""
+            listen in
+              bind 127.0.0.1:{"{in}"}
+              {limit}
+              server one 127.0.0.1:{Target}
+            """,
+            "in"
+        );
+        foreach (var balancer in balancers.Balancers)
+        {
+            using var pair = await SocketPair.OpenAsync(balancer["in"], _target);
+
+            // HAProxy ends the side across from the one that was silent too long, and the other when that has left; dcp
+            // ends both at once.
+            var (first, second) = end.EndsWith("sD", StringComparison.Ordinal)
+                ? (pair.Client, pair.Server)
+                : (pair.Server, pair.Client);
+            Assert.Equal("end", await SocketPair.ReadEventAsync(first));
+            first.Dispose();
+            Assert.Equal("end", await SocketPair.ReadEventAsync(second));
+            Assert.Equal((balancer, end), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
+        }
+    }
+
+    [Fact]
+    public async Task Timeout_tunnel_overrides_the_client_and_server_timeouts()
+    {
+        await using var balancers = await StartAsync(
+            $"""
+            listen tunnel
+              bind 127.0.0.1:{"{tunnel}"}
+              timeout client 3s
+              timeout server 3s
+              timeout tunnel 60s
+              server one 127.0.0.1:{Target}
+            listen later
+              bind 127.0.0.1:{"{later}"}
+              timeout client 6s
+              timeout server 6s
+              server one 127.0.0.1:{Target}
+            """,
+            "tunnel",
+            "later"
+        );
+        foreach (var balancer in balancers.Balancers)
+        {
+            using var tunnel = await SocketPair.OpenAsync(balancer["tunnel"], _target);
+            using var later = await SocketPair.OpenAsync(balancer["later"], _target);
+
+            Assert.Equal("end", await SocketPair.ReadEventAsync(later.Client));
+            await tunnel.SendFromTargetAsync();
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Traffic_in_one_direction_keeps_both_sides_open(bool fromServer)
+    {
+        await using var balancers = await StartAsync(
+            $"""
+            listen in
+              bind 127.0.0.1:{"{in}"}
+              timeout client 4s
+              timeout server 4s
+              server one 127.0.0.1:{Target}
+            """,
+            "in"
+        );
+        foreach (var balancer in balancers.Balancers)
+        {
+            using var busy = await SocketPair.OpenAsync(balancer["in"], _target);
+            using var idle = await SocketPair.OpenAsync(balancer["in"], _target);
+            var ended = SocketPair.ReadEventAsync(idle.Client);
+            var (from, to) = fromServer ? (busy.Server, busy.Client) : (busy.Client, busy.Server);
+            while (!ended.IsCompleted)
+            {
+                await from.SendAsync("x"u8.ToArray());
+                Assert.Equal("x", await SocketPair.ReadEventAsync(to));
+                await Task.WhenAny(ended, Task.Delay(100, TestContext.Current.CancellationToken));
+            }
+
+            Assert.Equal("end", await ended);
+            await busy.SendFromTargetAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_connection_that_waits_longer_than_timeout_queue_is_closed_and_the_next_gets_the_server()
+    {
+        await using var balancers = await StartAsync(
+            $"""
+            listen in
+              bind 127.0.0.1:{"{in}"}
+              timeout queue 3s
+              server one 127.0.0.1:{Target} maxconn 1
+            """,
+            "in"
+        );
+        foreach (var balancer in balancers.Balancers)
+        {
+            var first = await SocketPair.OpenAsync(balancer["in"], _target);
+            using var late = await SocketPair.ConnectAsync(balancer["in"]);
+
+            Assert.Equal("end", await SocketPair.ReadEventAsync(late));
+            Assert.Equal(
+                (balancer, "in/<NOSRV> sQ"),
+                (balancer, await balancer.GetTerminationAsync(((IPEndPoint)late.LocalEndPoint!).Port))
+            );
+            await first.SendFromTargetAsync();
+
+            first.Dispose();
+            using var next = await SocketPair.OpenAsync(balancer["in"], _target);
+        }
+    }
+
+    [Fact]
+    public async Task After_a_connect_timeout_the_next_target_is_tried()
+    {
+        // Its queue is full and no connection is accepted: the kernel does not answer further SYNs.
+        using TcpListener fullListener = new(IPAddress.Loopback, 0);
+        fullListener.Start(0);
+        List<Socket> queue = [];
+        try
+        {
+            await FillBacklogAsync(fullListener, queue);
+            await using var balancers = await StartAsync(
+                $"""
+                listen alone
+                  bind 127.0.0.1:{"{alone}"}
+                  timeout connect 3s
+                  retries 0
+                  server deaf 127.0.0.1:{((IPEndPoint)fullListener.LocalEndpoint).Port}
+                listen two
+                  bind 127.0.0.1:{"{two}"}
+                  balance first
+                  timeout connect 3s
+                  option redispatch
+                  retries 1
+                  server deaf 127.0.0.1:{((IPEndPoint)fullListener.LocalEndpoint).Port} maxconn 10
+                  server one 127.0.0.1:{Target} maxconn 10
+                """,
+                "alone",
+                "two"
+            );
+            foreach (var balancer in balancers.Balancers)
+            {
+                using var lost = await SocketPair.ConnectAsync(balancer["alone"]);
+                Assert.Equal("end", await SocketPair.ReadEventAsync(lost));
+                Assert.Equal(
+                    (balancer, "alone/deaf sC"),
+                    (balancer, await balancer.GetTerminationAsync(((IPEndPoint)lost.LocalEndPoint!).Port))
+                );
+
+                var pair = await SocketPair.OpenAsync(balancer["two"], _target);
+                var client = pair.ClientPort;
+                pair.Dispose();
+                Assert.Equal((balancer, "two/one --"), (balancer, await balancer.GetTerminationAsync(client)));
+            }
+        }
+        finally
+        {
+            queue.ForEach(socket => socket.Dispose());
+        }
+    }
+
+    [Fact]
+    public async Task Each_side_sees_how_the_other_closed()
+    {
+        await using var balancers = await StartAsync(
+            $"""
+            listen in
+              bind 127.0.0.1:{"{in}"}
+              server one 127.0.0.1:{Target}
+            """,
+            "in"
+        );
+        foreach (var balancer in balancers.Balancers)
+        {
+            // A client that has finished sending still receives the response.
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            {
+                pair.Client.Shutdown(SocketShutdown.Send);
+                Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Server));
+                await pair.SendFromTargetAsync();
+                pair.Server.Dispose();
+                Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Client));
+                Assert.Equal((balancer, "in/one --"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
+            }
+
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            {
+                pair.Server.Shutdown(SocketShutdown.Send);
+                Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Client));
+                pair.Client.Dispose();
+                Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Server));
+                Assert.Equal((balancer, "in/one --"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
+            }
+
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            {
+                pair.Client.Close(0);
+                Assert.Equal("reset", await SocketPair.ReadEventAsync(pair.Server));
+                Assert.Equal((balancer, "in/one CD"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
+            }
+
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            {
+                pair.Server.Close(0);
+                Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Client));
+                Assert.Equal((balancer, "in/one SD"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
+            }
+        }
+    }
+
+    private static Task<BalancerPair> StartAsync(string file, params string[] ports) =>
+        BalancerPair.StartAsync(Defaults + file, ports);
+
+    private static async Task FillBacklogAsync(TcpListener listener, List<Socket> queue)
+    {
+        for (var i = 0; i < 8; i++)
+        {
+            Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            queue.Add(socket);
+            var connected = socket.ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken).AsTask();
+            if (await Task.WhenAny(connected, Task.Delay(3000, TestContext.Current.CancellationToken)) != connected)
+                return;
+            await connected;
+        }
+
+        Assert.Fail("the kernel takes any number of connections that nobody accepts");
+    }
+}

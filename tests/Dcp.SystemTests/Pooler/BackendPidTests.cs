@@ -1,0 +1,174 @@
+using Dcp.SystemTests.Support;
+using Npgsql;
+using Npgsql.Replication;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>
+/// A client can be terminated and canceled by the process ID that its driver got at the login, whatever server it has
+/// at that moment. Only users with the database's permission can do this, and no other client is affected.
+/// </summary>
+public sealed class BackendPidTests(PostgresFixture postgres)
+{
+    [Theory]
+    [InlineData("session", "select pg_terminate_backend({0})")]
+    [InlineData("session", "SELECT PG_TERMINATE_BACKEND ($1)")]
+    [InlineData("transaction", "select pg_terminate_backend({0})")]
+    [InlineData("transaction", "select true from (select pg_terminate_backend(pid) from (values ($1)) as t(pid)) as u")]
+    public async Task A_client_is_terminated_by_its_process_id(string mode, string sql)
+    {
+        await using var pooler = await StartAsync(mode);
+        await using var requester = await pooler.ConnectAsync("postgres");
+        await using var bystander = await pooler.ConnectAsync("postgres");
+        foreach (var begins in (bool[])[false, true])
+        {
+            await using var client = await pooler.ConnectAsync("postgres");
+            if (begins)
+                await client.ScalarAsync("begin");
+
+            Assert.Equal(true, await QueryAsync(requester, sql, client.ProcessID));
+
+            var error = await Assert.ThrowsAnyAsync<NpgsqlException>(() => client.ScalarAsync("select 1"));
+            Assert.Contains("57P01", error.ToString(), StringComparison.Ordinal);
+            Assert.Equal("1", await bystander.ScalarAsync("select 1"));
+        }
+    }
+
+    [Theory]
+    [InlineData("session")]
+    [InlineData("transaction")]
+    public async Task A_query_is_canceled_by_its_clients_id(string mode)
+    {
+        await using var pooler = await StartAsync(mode);
+        var database = await postgres.CreateDatabaseAsync();
+        await using var requester = await pooler.ConnectAsync(database);
+        await using var client = await pooler.ConnectAsync(database);
+        Assert.Equal(true, await QueryAsync(requester, "select pg_cancel_backend({0})", client.ProcessID));
+        var sleeping = client.ScalarAsync("select pg_sleep(60)");
+        await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
+        await direct.WaitUntilSleepingAsync(database);
+
+        Assert.Equal(true, await QueryAsync(requester, "select pg_cancel_backend($1)", client.ProcessID));
+
+        var error = await Assert.ThrowsAsync<PostgresException>(() => sleeping);
+        Assert.Equal(PostgresErrorCodes.QueryCanceled, error.SqlState);
+        Assert.Equal("1", await client.ScalarAsync("select 1"));
+    }
+
+    [Fact]
+    public async Task A_client_of_replication_finds_itself_in_the_databases_views()
+    {
+        await using var pooler = await StartAsync("transaction");
+        await using LogicalReplicationConnection client = new(
+            Connections.GetConnectionString(pooler.Port, "app", Users.Admin)
+        );
+        await client.Open(TestContext.Current.CancellationToken);
+        await using var requester = await pooler.ConnectAsync("postgres", Users.Admin);
+
+        Assert.Equal(
+            "walsender",
+            await requester.ScalarAsync($"select backend_type from pg_stat_activity where pid = {client.ProcessID}")
+        );
+    }
+
+    [Theory]
+    [InlineData("session")]
+    [InlineData("transaction")]
+    public async Task A_client_may_end_itself(string mode)
+    {
+        await using var pooler = await StartAsync(mode);
+        foreach (var sql in (string[])["select pg_terminate_backend({0})", "select pg_terminate_backend($1)"])
+        {
+            await using var client = await pooler.ConnectAsync("postgres");
+            var error = await Assert.ThrowsAsync<PostgresException>(() => QueryAsync(client, sql, client.ProcessID));
+            Assert.Equal(PostgresErrorCodes.AdminShutdown, error.SqlState);
+        }
+    }
+
+    [Fact]
+    public async Task Clients_are_only_terminated_with_the_databases_permission()
+    {
+        await using var pooler = await StartAsync("transaction");
+        await using var requester = await pooler.ConnectAsync("postgres", Users.Trust);
+        await using var client = await pooler.ConnectAsync("postgres", Users.Scram);
+        await using var admin = await pooler.ConnectAsync("postgres", Users.Admin);
+        foreach (var other in (NpgsqlConnection[])[client, admin])
+        {
+            var error = await Assert.ThrowsAsync<PostgresException>(() =>
+                QueryAsync(requester, "select pg_terminate_backend({0})", other.ProcessID)
+            );
+            Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, error.SqlState);
+            Assert.Equal("1", await other.ScalarAsync("select 1"));
+        }
+
+        Assert.Equal(true, await QueryAsync(admin, "select pg_terminate_backend({0})", client.ProcessID));
+    }
+
+    /// <summary>The server's own ID keeps its meaning, and other numbers are not changed.</summary>
+    [Fact]
+    public async Task Only_the_ids_of_clients_are_replaced()
+    {
+        await using var pooler = await StartAsync("transaction");
+        await using var requester = await pooler.ConnectAsync("postgres");
+        await using var client = await pooler.ConnectAsync("postgres");
+
+        Assert.Equal($"{client.ProcessID}", await requester.ScalarAsync($"select {client.ProcessID}"));
+        Assert.Equal("1073741824", await requester.ScalarAsync("select 1073741824 /* pg_terminate_backend */"));
+        Assert.Equal(false, await QueryAsync(requester, "select pg_terminate_backend({0})", int.MaxValue));
+        await client.ScalarAsync("begin");
+        var server = int.Parse((await client.ScalarAsync("select pg_backend_pid()"))!, null);
+        Assert.Equal(true, await QueryAsync(requester, "select pg_terminate_backend({0})", server));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => client.ScalarAsync("select 1"));
+    }
+
+    /// <summary>The client that asks has the only server of the pool: none can stand for the other.</summary>
+    [Fact]
+    public async Task Without_a_free_server_no_client_is_terminated()
+    {
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
+        );
+        await using var requester = await pooler.ConnectAsync("postgres");
+        await using var client = await pooler.ConnectAsync("postgres");
+
+        Assert.Equal(false, await QueryAsync(requester, "select pg_terminate_backend({0})", client.ProcessID));
+        Assert.Equal("1", await client.ScalarAsync("select 1"));
+    }
+
+    /// <summary>PostgreSQL's advice to who listens to itself: compare the ids.</summary>
+    [Theory]
+    [InlineData("session")]
+    [InlineData("transaction")]
+    public async Task A_client_knows_its_own_notifications_by_its_id(string mode)
+    {
+        await using var pooler = await StartAsync(mode);
+        var database = await postgres.CreateDatabaseAsync();
+        await using var client = await pooler.ConnectAsync(database);
+        await using var other = await pooler.ConnectAsync(database);
+        List<string> ownNotifications = [];
+        client.Notification += (_, notification) =>
+        {
+            if (notification.PID == client.ProcessID)
+                ownNotifications.Add(notification.Payload);
+        };
+        await client.ExecuteAsync("listen news");
+
+        await other.ExecuteAsync("notify news, 'of another'");
+        await client.ExecuteAsync("notify news, '1'");
+        await client.ExecuteAsync("begin; notify news, '2'; notify news, '3'; commit");
+        await client.ExecuteAsync("notify news, '4'");
+
+        Assert.Equal(["1", "2", "3", "4"], ownNotifications);
+    }
+
+    private Task<PoolerProcess> StartAsync(string mode) =>
+        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode), ("default_pool_size", 5)));
+
+    private static async Task<object?> QueryAsync(NpgsqlConnection connection, string sql, int id)
+    {
+        await using NpgsqlCommand command = new(sql.Replace("{0}", $"{id}", StringComparison.Ordinal), connection);
+        if (sql.Contains("$1", StringComparison.Ordinal))
+            command.Parameters.Add(new NpgsqlParameter<int> { TypedValue = id });
+        return await command.ExecuteScalarAsync(TestContext.Current.CancellationToken);
+    }
+}

@@ -1,0 +1,64 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>Commands that require a database without other connections, while dcp keeps idle servers in it.</summary>
+public sealed class DropDatabaseTests(PostgresFixture postgres)
+{
+    [Fact]
+    public async Task A_database_can_be_copied_renamed_and_dropped_once_its_clients_have_left()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        var (copy, renamed) = ($"{database}_copy", $"{database}_new");
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
+
+        await LeaveIdleServerAsync(pooler, database);
+        await RunAsync(pooler, $"CREATE DATABASE {copy} TEMPLATE {database}");
+        await LeaveIdleServerAsync(pooler, copy);
+        await RunAsync(pooler, $"ALTER DATABASE {copy} RENAME TO {renamed}");
+        await LeaveIdleServerAsync(pooler, renamed);
+        await RunAsync(pooler, $"DROP DATABASE {renamed}");
+
+        var afterDrop = await Tool.PsqlAsync(pooler.Conninfo(renamed), "select 1");
+        Assert.Contains($"database \"{renamed}\" does not exist", afterDrop.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("server_login_retry", afterDrop.Error, StringComparison.Ordinal);
+        await RunAsync(pooler, $"CREATE DATABASE {renamed}");
+        await LeaveIdleServerAsync(pooler, renamed);
+    }
+
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("session")]
+    public async Task A_client_can_copy_the_database_that_it_is_connected_to(string mode)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode)));
+        var admin = pooler.Conninfo(database, Users.Admin);
+        var visits = Enumerable.Range(0, 3).Select(_ => Tool.PsqlAsync(admin, "select pg_sleep(0.5)"));
+        foreach (var visit in await Task.WhenAll(visits))
+            visit.EnsureSuccess();
+
+        (await Tool.PsqlAsync(admin, $"CREATE DATABASE {database}_copy TEMPLATE {database}")).EnsureSuccess();
+        (await Tool.PsqlAsync(admin, $"DROP DATABASE {database}_copy")).EnsureSuccess();
+    }
+
+    [Fact]
+    public async Task A_database_that_another_client_is_connected_to_is_not_dropped()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
+        await using var client = await pooler.ConnectAsync(database);
+        Assert.Equal("1", await client.ScalarAsync("select 1"));
+
+        var rejected = await Tool.PsqlAsync(pooler.Conninfo("postgres", Users.Admin), $"DROP DATABASE {database}");
+        Assert.Contains("is being accessed by other users", rejected.Error, StringComparison.Ordinal);
+        Assert.Equal("2", await client.ScalarAsync("select 2"));
+    }
+
+    /// <summary>Leaves a free server there.</summary>
+    private static async Task LeaveIdleServerAsync(PoolerProcess pooler, string database) =>
+        Assert.Equal("1\n", (await Tool.PsqlAsync(pooler.Conninfo(database), "select 1")).EnsureSuccess().Output);
+
+    private static async Task RunAsync(PoolerProcess pooler, string command) =>
+        (await Tool.PsqlAsync(pooler.Conninfo("postgres", Users.Admin), command)).EnsureSuccess();
+}

@@ -1,0 +1,102 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Dcp.SystemTests.Support;
+using Dcp.Tests.Session;
+using Dcp.Wire;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>Passwords that a directory server or the system's modules judge, through the whole pooler.</summary>
+public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
+{
+    private const string AuthFailed = "password authentication failed";
+
+    private readonly SharedTempDirectory _files = new();
+
+    public void Dispose() => _files.Dispose();
+
+    [Theory]
+    [InlineData("ldapprefix=\"uid=\" ldapsuffix=\",dc=x\"")]
+    [InlineData("ldapbasedn=\"dc=x\"")]
+    public async Task LDAP_decides_the_login(string mode)
+    {
+        await using FakeLdapServer directory = new();
+        await using var pooler = await DcpProcess.StartAsync(
+            CreateConfig(
+                ("auth_type", "ldap"),
+                ("auth_ldap_options", $"ldapserver=127.0.0.1 ldapport={directory.Port} {mode}")
+            )
+        );
+
+        Assert.Equal("1", await LogInAsync(pooler, "erin", "sesame"));
+        Assert.Equal(AuthFailed, await LogInAsync(pooler, "erin", "guess"));
+        Assert.Equal(AuthFailed, await LogInAsync(pooler, "erin", ""));
+    }
+
+    [Theory]
+    [InlineData("pam_permit", "1")]
+    [InlineData("pam_deny", AuthFailed)]
+    public async Task PAM_decides_the_login(string module, string expected)
+    {
+        string[] namespaceArgs = ["--map-root-user", "--mount"];
+        Assert.SkipUnless(
+            (await Tool.RunAsync("unshare", [.. namespaceArgs, "true"])).ExitCode == 0,
+            "no mount namespace can be made here"
+        );
+        await File.WriteAllTextAsync(
+            _files["pgbouncer"],
+            $"auth required {module}.so\naccount required pam_permit.so\n",
+            TestContext.Current.CancellationToken
+        );
+        await using var pooler = await DcpProcess.StartWithCommandAsync(CreateConfig(("auth_type", "pam")), command =>
+            [
+                "unshare",
+                .. namespaceArgs,
+                "sh",
+                "-c",
+                $"mount --bind {Path.GetDirectoryName(_files["pgbouncer"])} /etc/pam.d && exec \"$0\" \"$@\"",
+                .. command,
+            ]
+        );
+
+        Assert.Equal(expected, await LogInAsync(pooler, "erin", "any"));
+        Assert.Equal(AuthFailed, await LogInAsync(pooler, "erin", ""));
+    }
+
+    private PoolerConfig CreateConfig(params (string, object)[] settings)
+    {
+        var config = PoolerConfig.For(postgres.Server, settings);
+        config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname=app user={Users.Trust}";
+        return config;
+    }
+
+    /// <summary>"1" for a login that succeeds, else the error. The driver would not send an empty password.</summary>
+    private static async Task<string> LogInAsync(PoolerProcess pooler, string user, string password)
+    {
+        using TcpClient socket = new();
+        await socket.ConnectAsync(IPAddress.Loopback, pooler.Port, TestContext.Current.CancellationToken);
+        var stream = socket.GetStream();
+        ArrayBufferWriter<byte> output = new();
+        FrontendMessages.WriteStartupMessage(
+            output,
+            StartupCode.Protocol30,
+            [new("user", user), new("database", "app")]
+        );
+        output.Write<byte>([(byte)'p', 0, 0, 0, (byte)(password.Length + 5), .. Encoding.UTF8.GetBytes(password), 0]);
+        await stream.WriteAsync(output.WrittenMemory, TestContext.Current.CancellationToken);
+        while (true)
+        {
+            var head = new byte[5];
+            await stream.ReadExactlyAsync(head, TestContext.Current.CancellationToken);
+            var body = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1)) - 4];
+            await stream.ReadExactlyAsync(body, TestContext.Current.CancellationToken);
+            if (head[0] == 'Z')
+                return "1";
+            if (head[0] == 'E')
+                return Encoding.UTF8.GetString(body).Split('\0').First(field => field.StartsWith('M'))[1..];
+        }
+    }
+}

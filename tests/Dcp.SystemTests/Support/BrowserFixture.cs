@@ -1,0 +1,64 @@
+using PuppeteerSharp;
+
+namespace Dcp.SystemTests.Support;
+
+/// <summary>
+/// The distribution's Chromium, started once for the pages of a test class. Each page has a context of its own, with no
+/// cookies and no storage of others.
+/// </summary>
+public sealed class BrowserFixture : IAsyncLifetime
+{
+    private const string Chromium = "/usr/bin/chromium";
+
+    // On a machine that does much else, everything takes long.
+    private const int TimeoutMs = 180_000;
+
+    /// <summary>
+    /// For conditions of a page. By default the browser tries them for each picture that it draws, and draws pictures
+    /// only for that.
+    /// </summary>
+    public static WaitForFunctionOptions WaitOptions { get; } = new() { Timeout = TimeoutMs, PollingInterval = 50 };
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-browser-").FullName;
+    private IBrowser? _browser;
+
+    public async ValueTask InitializeAsync()
+    {
+        Assert.True(File.Exists(Chromium), $"{Chromium} is missing: apt-get install chromium");
+        _browser = await Puppeteer.LaunchAsync(
+            new LaunchOptions
+            {
+                ExecutablePath = Chromium,
+                Timeout = TimeoutMs,
+                ProtocolTimeout = TimeoutMs,
+                Headless = true,
+                UserDataDir = Path.Combine(_directory, "profile"),
+                Args =
+                [
+                    "--no-sandbox",
+                    "--disable-gpu",
+                    "--no-first-run",
+                    "--disable-background-networking",
+                    "--disable-component-update",
+                    "--disable-sync",
+                ],
+            }
+        );
+    }
+
+    /// <summary>An empty page; its test closes it with its context.</summary>
+    public async Task<IPage> OpenAsync()
+    {
+        var context = await _browser!.CreateBrowserContextAsync();
+        var page = await context.NewPageAsync();
+        page.DefaultNavigationTimeout = page.DefaultTimeout = TimeoutMs;
+        return page;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_browser is not null)
+            await _browser.DisposeAsync();
+        Directory.Delete(_directory, recursive: true);
+    }
+}

@@ -1,0 +1,48 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Tls;
+
+/// <summary><c>dcp check --ask</c> sends a password only where the entry's servers would send it.</summary>
+public sealed class CheckEncryptionTests(PostgresFixture postgres)
+{
+    [Fact]
+    public async Task A_server_without_the_required_TLS_gets_no_login()
+    {
+        var output = await RunCheckAsync(postgres.Server, "127.0.0.1", ("server_tls_sslmode", "require"));
+
+        Assert.Matches("error: .*the server does not support TLS", output);
+    }
+
+    [Fact]
+    public async Task The_certificate_is_verified_as_the_mode_says()
+    {
+        using CertificateFiles files = new();
+        using CertificateFiles others = new();
+        await using var server = await PostgresServer.StartAsync(
+            new PostgresOptions
+            {
+                Hba = [$"host all {Users.Admin} 127.0.0.1/32 trust", "hostssl all all 127.0.0.1/32 scram-sha-256"],
+                Settings = await files.IssueForServerAsync("localhost"),
+            }
+        );
+
+        Assert.DoesNotMatch("could not read|error: ", await CheckWithAsync("localhost", "verify-full", files));
+        Assert.DoesNotMatch("could not read|error: ", await CheckWithAsync("127.0.0.1", "require", others));
+        Assert.Matches("error: .*: TLS: ", await CheckWithAsync("127.0.0.1", "verify-ca", others));
+
+        Task<string> CheckWithAsync(string host, string mode, CertificateFiles trusted) =>
+            RunCheckAsync(server, host, ("server_tls_sslmode", mode), ("server_tls_ca_file", trusted.Authority));
+    }
+
+    private static async Task<string> RunCheckAsync(
+        PostgresServer server,
+        string host,
+        params (string, object)[] settings
+    )
+    {
+        var config = PoolerConfig.For(server, settings);
+        config.Databases.Clear();
+        config.Databases["app"] = $"host={host} port={server.Port} user={Users.Scram}";
+        return (await CheckRun.RunAsync(config)).Error;
+    }
+}

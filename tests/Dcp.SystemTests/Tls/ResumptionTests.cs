@@ -1,0 +1,44 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Tls;
+
+/// <summary>Clients that come back with the ticket of their last TLS session, as drivers of .NET and Java do.</summary>
+public sealed class ResumptionTests(PostgresFixture postgres)
+{
+    private const string Terminate = "X\0\0\0\u0004";
+
+    [Theory]
+    [InlineData(false, "Reused, TLSv1.3")]
+    [InlineData(true, "New, TLSv1.3")]
+    public async Task A_TLS_session_is_resumed_unless_certificates_are_requested(
+        bool requestsCertificate,
+        string expected
+    )
+    {
+        using CertificateFiles files = new();
+        var (certificate, key) = files.Issue("localhost");
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(
+                postgres.Server,
+                ("client_tls_sslmode", "require"),
+                ("client_tls_cert_file", certificate),
+                ("client_tls_key_file", key),
+                ("client_tls_ca_file", requestsCertificate ? files.Authority : "")
+            )
+        );
+        var session = Path.Combine(Path.GetDirectoryName(certificate)!, "session");
+        string[] connect = ["s_client", "-starttls", "postgres", "-connect", $"127.0.0.1:{pooler.Port}", "-ign_eof"];
+        var login = Startup($"user\0{Users.Trust}\0database\0app\0\0") + Terminate;
+
+        var first = await Tool.RunAsync("openssl", [.. connect, "-sess_out", session], input: login);
+        string[] ticket = File.Exists(session) ? ["-sess_in", session] : [];
+        var second = await Tool.RunAsync("openssl", [.. connect, .. ticket], input: login);
+
+        Assert.Contains("New, TLSv1.3", first.Output, StringComparison.Ordinal);
+        Assert.Contains(expected, second.Output, StringComparison.Ordinal);
+        Assert.Contains("server_version", second.Output, StringComparison.Ordinal);
+    }
+
+    private static string Startup(string parameters) =>
+        $"\0\0\0{(char)(parameters.Length + 8)}\0\u0003\0\0{parameters}";
+}

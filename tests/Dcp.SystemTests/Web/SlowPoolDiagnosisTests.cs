@@ -1,0 +1,188 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Dcp.Client;
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Web;
+
+/// <summary>
+/// The causes of slowness that only the database knows. They are staged together, because each takes seconds to count
+/// as a problem. Each has a role of its own, which cannot see the statements of the others.
+/// </summary>
+public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IDisposable
+{
+    private const string Job = "<img src=x>";
+    private const string Secret = "hunter2";
+
+    private static readonly (string Name, int Size)[] s_pools =
+    [
+        ("small", 1),
+        ("busy", 1),
+        ("locked", 2),
+        ("migrated", 5),
+        ("hot", 4),
+    ];
+
+    private static readonly string[] s_expected =
+    [
+        @"pool\|small/small\|.*too small with 1 server connection, and the database has spare capacity.* "
+            + @"shop holds 1 connection\. The top statement is ""select pg_sleep\(\?\)""\. Raise pool_size",
+        $@"lock\|locked/locked\|.*{Job} \(client (\d+)\) holds a lock and has been idle in transaction for .*, "
+            + @"after ""update locked set t = \?""\. 1 statement is waiting for it, such as ""delete from locked""\. "
+            + @"1 client is waiting for a server connection.* KILL_CLIENT \1 ",
+        @"lock\|migrated/migrated\|.*migration \(backend PID (\d+)\) holds a lock.* pg_terminate_backend\(\1\)",
+        @"lock\|hot/hot\|.*transactions are waiting for each other's locks.*""update hot set t = \?",
+    ];
+
+    private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(5));
+    private readonly List<SimpleQueryClient> _clients = [];
+    private readonly List<Task> _work = [];
+
+    public void Dispose()
+    {
+        foreach (var client in _clients)
+            client.Dispose();
+        _stop.Dispose();
+    }
+
+    [Fact]
+    public async Task The_console_and_the_page_tell_a_small_pool_a_busy_database_and_locks_apart()
+    {
+        await using var server = await PostgresServer.StartAsync(
+            new() { Hba = ["local all all trust", "host all all 127.0.0.1/32 trust"] }
+        );
+        var web = Ports.Reserve();
+        await using var pooler = await StartAsync(server, web);
+        try
+        {
+            await StartLoadAsync(server.Port, pooler.Port);
+            await WaitUntilAsync(
+                pooler,
+                "SHOW PROBLEMS",
+                @"busy\|busy/busy\|.*the database is busy: .* The top statement is ""do \?"""
+            );
+
+            // Other tests need the core.
+            (await pooler.ConsoleAsync("KILL busy")).EnsureSuccess();
+            await using (var admin = await server.ConnectAsync("app", Users.Admin))
+                await admin.ExecuteAsync(
+                    "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'busy'"
+                );
+            foreach (var expected in s_expected)
+                await WaitUntilAsync(pooler, "SHOW PROBLEMS", expected);
+            await WaitUntilAsync(
+                pooler,
+                "SHOW HOLDERS",
+                @"locked\|\d+\|shop\|.*\|running\|.*\|\d+\|\d+\|delete from locked\n"
+            );
+
+            var page = await browser.OpenAsync();
+            await page.GoToAsync($"http://127.0.0.1:{web}");
+            const string item =
+                "[...document.querySelectorAll('#problems li.bad button')].find(one => "
+                + $"one.textContent.includes('{Job}') && one.querySelector('.advice').textContent.includes('lock_timeout'))";
+            await page.WaitForFunctionAsync(
+                $"() => {{ const one = {item}; one?.click(); return !!one; }}",
+                BrowserFixture.WaitOptions
+            );
+            await page.WaitForFunctionAsync(
+                "() => /idle in transaction.*blocked by.*delete from locked/.test(document.querySelector('#clients').textContent)",
+                BrowserFixture.WaitOptions
+            );
+            Assert.Equal(0, await page.EvaluateExpressionAsync<int>("document.images.length"));
+            await page.BrowserContext.CloseAsync();
+            Assert.DoesNotContain(
+                Secret,
+                pooler.Log + (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output,
+                StringComparison.Ordinal
+            );
+        }
+        finally
+        {
+            await _stop.CancelAsync();
+            await Task.WhenAll(_work)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
+        }
+    }
+
+    private static async Task<PoolerProcess> StartAsync(PostgresServer server, int web)
+    {
+        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{web}" };
+        config.Settings["pool_mode"] = "transaction";
+        config.Settings["query_wait_timeout"] = "0";
+        await using var admin = await server.ConnectAsync("app", Users.Admin);
+        foreach (var (name, size) in s_pools)
+        {
+            await admin.ExecuteAsync(
+                $"create role {name} login; create table {name} as select text 'a' as t; grant all on {name} to {name}"
+            );
+            config.Databases[name] = $"host=127.0.0.1 port={server.Port} dbname=app user={name} pool_size={size}";
+        }
+
+        var pooler = await DcpProcess.StartAsync(config);
+        await pooler.WaitForLogAsync("(web)");
+        return pooler;
+    }
+
+    private async Task StartLoadAsync(int database, int pooler)
+    {
+        var job = await ConnectAsync(pooler, "locked", Job);
+        var migration = await ConnectAsync(database, "app", "migration");
+        await migration.QueryAsync("begin; update migrated set t = 'b'", _stop.Token);
+
+        // A login may need a server, so all clients log in before any pool is full.
+        List<(SimpleQueryClient Client, string Sql)> all = [];
+        foreach (
+            var (pool, clients, sql) in ((string, int, string)[])
+                [
+                    ("small", 2, "select pg_sleep(600)"),
+                    ("locked", 2, "delete from locked"),
+                    ("migrated", 1, "delete from migrated"),
+                    ("hot", 12, "update hot set t = 'c'; select pg_sleep(0.05)"),
+                    ("busy", 2, "do 'begin loop end loop; end'"),
+                ]
+        )
+        {
+            for (var i = 0; i < clients; i++)
+                all.Add((await ConnectAsync(pooler, pool, "shop"), sql));
+        }
+
+        await job.QueryAsync("begin", _stop.Token);
+        await job.QueryAsync($"update locked set t = '{Secret}'", _stop.Token);
+        _work.AddRange(all.Select(one => RepeatAsync(one.Client, one.Sql)));
+    }
+
+    private async Task RepeatAsync(SimpleQueryClient client, string sql)
+    {
+        while (true)
+            await client.QueryAsync(sql, _stop.Token);
+    }
+
+    private async Task<SimpleQueryClient> ConnectAsync(int port, string database, string application)
+    {
+        SimpleQuerySettings login = new(
+            new IPEndPoint(IPAddress.Loopback, port),
+            Users.Admin,
+            database,
+            Users.Password,
+            application
+        );
+        _clients.Add(await SimpleQueryClient.ConnectAsync(login, _stop.Token));
+        return _clients[^1];
+    }
+
+    private async Task WaitUntilAsync(PoolerProcess pooler, string command, string pattern)
+    {
+        for (
+            var response = "";
+            !Regex.IsMatch(response, pattern);
+            response = (await pooler.ConsoleAsync(command)).Output
+        )
+        {
+            Assert.False(_stop.IsCancellationRequested, $"no {pattern} in\n{response}");
+            await Task.Delay(100, TestContext.Current.CancellationToken);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using Dcp.Cli.Admin;
+using Dcp.Client;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Admin;
+
+public sealed class ResultFormatterTests
+{
+    private static readonly SimpleQueryResult s_rows = new(
+        [FieldDescription.Text("database"), FieldDescription.Int4("sv_idle"), FieldDescription.Text("note")],
+        [
+            ["app", "7", null],
+            ["a,\"b\"", "12", ""],
+        ],
+        "SHOW",
+        []
+    );
+
+    private static readonly SimpleQueryResult s_tag = new([], [], "PAUSE", []);
+
+    [Fact]
+    public void A_table_has_numbers_to_the_right()
+    {
+        Assert.Equal(
+            "database  sv_idle  note\n--------  -------  ----\napp             7\na,\"b\"          12\n",
+            ResultFormatter.FormatTable(s_rows)
+        );
+        Assert.Equal("PAUSE\n", ResultFormatter.FormatTable(s_tag));
+    }
+
+    [Fact]
+    public void Csv_distinguishes_null_from_an_empty_text_and_quotes_where_needed() =>
+        Assert.Equal(
+            "database,sv_idle,note\r\napp,7,\r\n\"a,\"\"b\"\"\",12,\"\"\r\n",
+            ResultFormatter.FormatCsv(s_rows)
+        );
+
+    /// <summary>Names come from clients, and a spreadsheet would run them.</summary>
+    [Theory]
+    [InlineData("=cmd|' /C calc'!A0", "'=cmd|' /C calc'!A0")]
+    [InlineData("-x", "'-x")]
+    [InlineData("-1", "-1")]
+    [InlineData("a\u001b[2Jb", "a\ufffd[2Jb")]
+    public void Csv_escapes_active_content(string value, string written) =>
+        Assert.Equal(
+            $"name\r\n{written}\r\n",
+            ResultFormatter.FormatCsv(
+                new SimpleQueryResult(
+                    [FieldDescription.Text("name")],
+                    [
+                        [value],
+                    ],
+                    "SHOW",
+                    []
+                )
+            )
+        );
+
+    [Fact]
+    public void Json_has_numbers_where_the_columns_are_numbers()
+    {
+        Assert.Equal(
+            "[{\"database\":\"app\",\"sv_idle\":7,\"note\":null},{\"database\":\"a,\\u0022b\\u0022\",\"sv_idle\":12,\"note\":\"\"}]",
+            CollapseWhitespace(ResultFormatter.FormatJson(s_rows))
+        );
+        Assert.Equal("{\"done\":\"PAUSE\"}", CollapseWhitespace(ResultFormatter.FormatJson(s_tag)));
+    }
+
+    [Fact]
+    public void A_name_cannot_move_the_cursor() =>
+        Assert.Equal("\ufffd[2Jx\ufffdy", ResultFormatter.Sanitize("\u001b[2Jx\u202ey"));
+
+    [Theory]
+    [InlineData("SHOW POOLS", "SHOW POOLS")]
+    [InlineData("PAUSE app", "PAUSE", "app")]
+    [InlineData("PAUSE \"my db\"", "PAUSE", "my db")]
+    [InlineData("PAUSE \"a\"\"b\"", "PAUSE", "a\"b")]
+    [InlineData("DRAIN \"10.0.0.1 500\"", "DRAIN", "10.0.0.1 500")]
+    [InlineData("SET TARGET app/10.0.0.11 WEIGHT 50%", "SET", "TARGET", "app/10.0.0.11", "WEIGHT", "50%")]
+    [InlineData("PAUSE \"my db\"", "PAUSE \"my db\"")]
+    public void Words_without_their_quotes_are_quoted_again(string command, params string[] words) =>
+        Assert.Equal(command, ConsoleCommandBuilder.Join(words));
+
+    private static string CollapseWhitespace(string json) =>
+        json.Replace("\n", "", StringComparison.Ordinal)
+            .Replace("  ", "", StringComparison.Ordinal)
+            .Replace(": ", ":", StringComparison.Ordinal);
+}

@@ -1,0 +1,187 @@
+using Dcp.Cluster.Pacemaker;
+
+namespace Dcp.Tests.Cluster;
+
+/// <summary>The first problem that an operator is told.</summary>
+public sealed class ClusterDiagnosisTests
+{
+    private const string HealthyXml = """
+        <pacemaker-result>
+          <summary>
+            <current_dc present="true" name="ha1" with_quorum="true"/>
+            <cluster_options stonith-enabled="true" maintenance-mode="false"/>
+          </summary>
+          <nodes>
+            <node name="ha1" online="true" pending="false" standby="false" unclean="false"/>
+            <node name="ha2" online="true" pending="false" standby="false" unclean="false"/>
+          </nodes>
+          <resources>
+            <clone id="pooler-clone">
+              <resource id="pooler" resource_agent="ocf:dcp:pooler" active="true" failed="false"><node name="ha1"/></resource>
+              <resource id="pooler" resource_agent="ocf:dcp:pooler" active="true" failed="false"><node name="ha2"/></resource>
+            </clone>
+            <resource id="vip1" resource_agent="ocf:dcp:vip" active="true" failed="false"><node name="ha1"/></resource>
+            <resource id="fence-ha1" resource_agent="stonith:fence_x" active="true" failed="false"><node name="ha2"/></resource>
+            <resource id="fence-ha2" resource_agent="stonith:fence_x" active="true" failed="false"><node name="ha1"/></resource>
+          </resources>
+          <node_attributes>
+            <node name="ha1"><attribute name="dcp-database" value="1"/><attribute name="dcp-port" value="5432"/><attribute name="dcp-files" value="aa"/></node>
+            <node name="ha2"><attribute name="dcp-database" value="1"/><attribute name="dcp-port" value="5432"/><attribute name="dcp-files" value="aa"/></node>
+          </node_attributes>
+          <failures/>
+          <fence_history/>
+        </pacemaker-result>
+        """;
+
+    [Fact]
+    public void A_healthy_cluster_has_no_findings() => Assert.Empty(Find(HealthyXml));
+
+    [Theory]
+    [InlineData("'ha2' online='true'", "'ha2' online='false'", "ha2 is offline", "systemctl start")]
+    [InlineData("'ha2' online='true' pending='false'", "'ha2' online='true' pending='true'", "ha2 is starting", "")]
+    [InlineData(
+        "'ha2' online='true' pending='false' standby='false'",
+        "'ha2' online='true' standby='true'",
+        "standby",
+        ""
+    )]
+    [InlineData("maintenance-mode='false'", "maintenance-mode='true'", "maintenance mode", "maintenance off")]
+    [InlineData("stonith-enabled='true'", "stonith-enabled='false'", "fencing is disabled", "[cluster]")]
+    [InlineData(
+        "'fence-ha2' resource_agent='stonith:fence_x' active='true'",
+        "'fence-ha2' active='false'",
+        "ha2 cannot be fenced",
+        ""
+    )]
+    [InlineData("'vip1' resource_agent='ocf:dcp:vip' active='true'", "'vip1' resource_agent='ocf:dcp:vip'", "vip1", "")]
+    [InlineData(
+        "'vip1' resource_agent='ocf:dcp:vip' active='true'",
+        "'vip1' resource_agent='ocf:dcp:vip' target_role='Stopped'",
+        "vip1 is disabled",
+        "target-role"
+    )]
+    [InlineData(
+        "value='1'/><attribute name='dcp-port' value='5432'",
+        "value='0'/><x",
+        "cannot reach any database",
+        "SHOW TARGETS"
+    )]
+    [InlineData(
+        "name='dcp-port' value='5432'",
+        "name='dcp-port' value='6432'",
+        "different ports: ha1 6432, ha2 5432",
+        "join"
+    )]
+    [InlineData("name='dcp-port' value='5432'", "name='dcp-port' value='0'", "is not ready to serve", "dcp check")]
+    [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='bb'", "files differ: ha1 bb, ha2 aa", "join")]
+    [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='unusable'", "is invalid", "dcp check")]
+    [InlineData(
+        "<fence_history/>",
+        "<fence_history><fence_event target='ha2' status='failed' completed='2'/><fence_event target='ha2' status='success' completed='1'/></fence_history>",
+        "fence ha2 failed",
+        "stonith_admin --reboot ha2"
+    )]
+    public void Each_finding_is_reported_once_with_its_command(
+        string text,
+        string replacement,
+        string expectedText,
+        string command
+    )
+    {
+        var finding = Assert.Single(Find(ReplaceInXml(text, replacement)));
+
+        Assert.Contains(expectedText, finding.Text, StringComparison.Ordinal);
+        Assert.Contains(command, finding.Command, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_reason_is_the_agents_own()
+    {
+        var broken = ReplaceInXml(
+            "<resource id='pooler' resource_agent='ocf:dcp:pooler' active='true' failed='false'><node name='ha2'/>",
+            "<resource id='pooler' resource_agent='ocf:dcp:pooler' active='false' failed='false'>"
+        );
+        const string Failure =
+            "<failures><failure op_key='pooler_start_0' node='ha2' task='start' exitreason='dcp.ini:7: unknown' exitstatus='not installed'/></failures>";
+
+        Assert.Equal(
+            "dcp is not running on ha2 (start on ha2: dcp.ini:7: unknown)",
+            Assert
+                .Single(Find(broken.Replace("<failures/>", Failure.Replace('\'', '"'), StringComparison.Ordinal)))
+                .Text
+        );
+    }
+
+    [Theory]
+    [InlineData(1, 2, 1, true, "wait_for_all", "cancel_wait_for_all")]
+    [InlineData(1, 3, 2, false, "1 of 3 nodes present, 2 needed", "start the other nodes")]
+    public void A_missing_quorum_is_explained(
+        int votes,
+        int expected,
+        int needed,
+        bool waits,
+        string expectedText,
+        string command
+    )
+    {
+        var view = ClusterView.Parse(ReplaceInXml("with_quorum='true'", "with_quorum='false'"));
+        var finding = ClusterDiagnosis.Analyze(view, new QuorumView(votes, expected, needed, waits))[0];
+
+        Assert.Contains(expectedText, finding.Text, StringComparison.Ordinal);
+        Assert.Contains(command, finding.Command, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Quorate:          No", "1 Activity blocked", "2Node WaitForAll", true)]
+    [InlineData("Quorate:          No", "2 Activity blocked", "", false)]
+    [InlineData("Quorate:          Yes", "1", "2Node Quorate WaitForAll", false)]
+    public void Corosync_reports_what_it_waits_for(string quorate, string quorum, string flags, bool waits) =>
+        Assert.Equal(
+            waits,
+            QuorumView
+                .Parse(
+                    $"{quorate}\nExpected votes:   2\nTotal votes:      1\nQuorum:           {quorum}\nFlags:            {flags}\n"
+                )!
+                .WaitsForAll
+        );
+
+    [Theory]
+    [InlineData("         0          1            Qdevice", true, null)]
+    [InlineData("         0          0            Qdevice (votes 1)", true, "the quorum device is not responding")]
+    [InlineData("         0          0            Qdevice (votes 0)", false, null)]
+    public void A_quorum_device_is_missed(string line, bool isPresent, string? expectedText)
+    {
+        var quorum = QuorumView.Parse(
+            $"Quorate:          Yes\nExpected votes:   3\nTotal votes:      2\nQuorum:           2\n         1          1   A,NV,NMW ha1\n{line}\n"
+        )!;
+
+        Assert.Equal(isPresent, quorum.HasDevice);
+        Assert.Equal(
+            expectedText,
+            ClusterDiagnosis.Analyze(ClusterView.Parse(HealthyXml), quorum).SingleOrDefault()?.Text.Split(':')[0]
+        );
+    }
+
+    [Fact]
+    public void Hosts_that_reset_themselves_need_no_device()
+    {
+        var view = ClusterView.Parse(
+            HealthyXml.Replace("fence-", "other-", StringComparison.Ordinal).Replace("stonith:", "")
+        );
+
+        Assert.NotEmpty(ClusterDiagnosis.Analyze(view, null));
+        Assert.Empty(ClusterDiagnosis.Analyze(view, null, hasWatchdog: true));
+    }
+
+    /// <summary>Written with single quotes, to be read easily. The first host that fits is changed.</summary>
+    private static string ReplaceInXml(string text, string replacement)
+    {
+        var (old, changed) = (text.Replace('\'', '"'), replacement.Replace('\'', '"'));
+        var position = HealthyXml.IndexOf(old, StringComparison.Ordinal);
+        Assert.True(position >= 0, text);
+        return HealthyXml[..position] + changed + HealthyXml[(position + old.Length)..];
+    }
+
+    private static IReadOnlyList<ClusterFinding> Find(string xml) =>
+        ClusterDiagnosis.Analyze(ClusterView.Parse(xml), null);
+}

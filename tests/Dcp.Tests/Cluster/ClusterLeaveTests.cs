@@ -1,0 +1,56 @@
+using Dcp.Cluster;
+using Dcp.Cluster.Provisioning;
+
+namespace Dcp.Tests.Cluster;
+
+public sealed class ClusterLeaveTests : IDisposable
+{
+    private const string OwnConfig = """
+        [databases]
+        app = host=10.0.0.9
+        [pgbouncer]
+        listen_addr = *
+        [cluster]
+        name = shop
+        node ha1 = 10.0.0.1
+        node ha2 = 10.0.0.2
+        vip = none
+        fence = none
+        """;
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-membership-").FullName;
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    [Theory]
+    [InlineData("shop", OwnConfig, "", true)]
+    [InlineData("theirs", OwnConfig, "", false)]
+    [InlineData("debian", "[databases]\n", "", false)]
+    [InlineData("theirs", null, "", false)]
+    [InlineData("theirs", null, "<primitive class=\"ocf\" provider=\"heartbeat\" type=\"IPaddr2\"/>", false)]
+    [InlineData("shop", "[databases]\n", "<primitive class=\"ocf\" provider=\"dcp\" type=\"pooler\"/>", true)]
+    [InlineData(null, null, "", true)]
+    public void Leave_only_works_on_a_cluster_that_dcp_created(
+        string? present,
+        string? own,
+        string resources,
+        bool isOurs
+    )
+    {
+        var conf = Path.Combine(_directory, "corosync.conf");
+        var pooler = Path.Combine(_directory, "dcp.ini");
+        var cib = Path.Combine(_directory, "cib.xml");
+        File.WriteAllText(cib, $"<cib>{resources}</cib>");
+        if (present is not null)
+            File.WriteAllText(conf, $"totem {{\n    cluster_name: {present}\n}}\n");
+        if (own is not null)
+            File.WriteAllText(pooler, own);
+
+        var rejection = Record.Exception(() => ClusterOwnership.RequireDcpCluster(conf, pooler, cib));
+
+        if (isOurs)
+            Assert.Null(rejection);
+        else
+            Assert.IsType<ClusterInputException>(rejection);
+    }
+}

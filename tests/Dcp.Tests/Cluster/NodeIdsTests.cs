@@ -1,0 +1,44 @@
+using Dcp.Cluster.Corosync;
+
+namespace Dcp.Tests.Cluster;
+
+public sealed class NodeIdsTests
+{
+    /// <summary>As pcs writes it: another order, and more entries.</summary>
+    private const string Foreign = """
+        totem {
+            cluster_name: shop
+        }
+        nodelist {
+            node {
+                ring0_addr: 10.0.0.1
+                name: ha1
+                nodeid: 1
+            }
+
+            node {
+                ring0_addr: 10.0.0.2
+                name: ha2
+                nodeid: 2
+                quorum_votes: 1
+            }
+        }
+        """;
+
+    [Fact]
+    public void Numbers_are_read_whoever_wrote_the_file() =>
+        Assert.Equal(new Dictionary<string, int> { ["ha1"] = 1, ["ha2"] = 2 }, NodeIds.Parse(Foreign).ToDictionary());
+
+    [Theory]
+    [InlineData("nodeid: 2", "nodeid: 3", "the node ID of ha2 would change from 2 to 3")]
+    [InlineData("name: ha2", "name: ha3", null)]
+    public void A_host_keeps_its_number(string text, string replacement, string? problem)
+    {
+        var found = NodeIds.ValidateChange(Foreign, Foreign.Replace(text, replacement, StringComparison.Ordinal));
+
+        if (problem is null)
+            Assert.Null(found);
+        else
+            Assert.StartsWith(problem, found, StringComparison.Ordinal);
+    }
+}

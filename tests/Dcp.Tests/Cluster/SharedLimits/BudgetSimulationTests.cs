@@ -1,0 +1,263 @@
+using Dcp.Server.Cluster;
+using Dcp.Server.Cluster.Protocol;
+
+namespace Dcp.Tests.Cluster.SharedLimits;
+
+/// <summary>
+/// Random schedules: whatever happens in whatever order, the sum of what all nodes may open is never above the budget.
+/// </summary>
+public sealed class BudgetSimulationTests
+{
+    private const int Total = 40;
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(3, 100_000)]
+    [InlineData(4, 200_000)]
+    [InlineData(5, 300_000)]
+    public void The_sum_is_never_above_the_budget(int nodes, int first)
+    {
+        for (var seed = first; seed < first + 1000; seed++)
+            new Schedule(seed, nodes).Run();
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_stable_group_hands_out_the_whole_budget(int nodes)
+    {
+        for (var seed = 0; seed < 60; seed++)
+        {
+            Schedule schedule = new(seed, nodes);
+            schedule.Run();
+            schedule.Heal();
+            schedule.SetDemand(1, Total);
+            for (var node = 2; node <= nodes; node++)
+                schedule.SetDemand(node, 0);
+            schedule.RunUntilQuiet();
+            Assert.True(
+                schedule.GetOpenCount(1) == Total - ((nodes - 1) * schedule.Guaranteed),
+                $"seed {seed}: node 1 has {schedule.GetOpenCount(1)}"
+            );
+
+            for (var node = 1; node <= nodes; node++)
+                schedule.SetDemand(node, Total);
+            schedule.RunUntilQuiet();
+            for (var node = 1; node <= nodes; node++)
+                Assert.True(
+                    schedule.GetOpenCount(node) >= Total / nodes - 1,
+                    $"seed {seed}: node {node} has {schedule.GetOpenCount(node)}"
+                );
+        }
+    }
+
+    private sealed class Schedule
+    {
+        private readonly int _seed;
+        private readonly int _nodes;
+        private readonly Random _random;
+        private readonly SimGroup _group;
+        private readonly BudgetLimits _terms;
+        private int _step;
+        private int _last;
+
+        internal Schedule(int seed, int nodes)
+        {
+            _seed = seed;
+            _nodes = nodes;
+            _random = new Random(seed);
+            _group = new SimGroup(_random, nodes);
+            _terms = new BudgetLimits(Total, Total / nodes / (1 + _random.Next(3)));
+            for (var id = 1; id <= nodes; id++)
+                Start(id);
+        }
+
+        internal int Guaranteed => _terms.Guaranteed;
+
+        internal void Run()
+        {
+            var steps = 200 + _random.Next(400);
+            for (_step = 0; _step < steps; _step++)
+            {
+                RunRandomStep(_random.Next(100));
+                AssertInvariant();
+            }
+        }
+
+        internal void Heal()
+        {
+            _group.Repartition(new int[_nodes + 1]);
+            for (var id = 1; id <= _nodes; id++)
+            {
+                if (Find(id) is null)
+                    Start(id);
+            }
+        }
+
+        internal void SetDemand(int id, int demand) => Find(id)!.Demand = demand;
+
+        internal int GetOpenCount(int id) => Find(id)!.OpenCount;
+
+        /// <summary>Everything that can happen happens, and nothing else goes wrong.</summary>
+        internal void RunUntilQuiet()
+        {
+            for (var round = 0; round < 300; round++)
+            {
+                while (_group.TryDeliverOne()) { }
+                foreach (var node in _group.Nodes)
+                {
+                    while (node.Inbox.Count > 0)
+                    {
+                        node.Handle();
+                        AssertInvariant();
+                    }
+
+                    node.Tick();
+                    for (var i = 0; i < Total; i++)
+                    {
+                        node.ReleaseConnection();
+                        node.Open();
+                        AssertInvariant();
+                    }
+                }
+            }
+        }
+
+        private void RunRandomStep(int roll)
+        {
+            _last = roll;
+            switch (roll)
+            {
+                case < 30:
+                    _group.TryDeliverOne();
+                    break;
+                case < 62:
+                    if (PickNode(node => node.Inbox.Count > 0 && node.StalledUntil <= _step) is { } receiver)
+                        DeliverInbox(receiver, 1 + _random.Next(12));
+                    break;
+                case < 80:
+                    if (PickNode(_ => true) is { } busy)
+                    {
+                        for (var i = _random.Next(Total); i > 0; i--)
+                            busy.Open();
+                        for (var i = _random.Next(6); i > 0; i--)
+                            busy.ReleaseConnection();
+                    }
+
+                    break;
+                case < 89:
+                    if (PickNode(_ => true) is { } ticking)
+                    {
+                        if (_random.Next(3) == 0)
+                            ticking.Demand = _random.Next(Total + 10);
+                        ticking.Tick();
+                    }
+
+                    break;
+                case < 91:
+                    // The worst moment for a partition: only the nodes on its own side receive a node's request, and
+                    // the node itself learns of the change late.
+                    if (PickNode(node => node.HasPendingRequest) is not { } requester)
+                        break;
+                    _group.Repartition([.. Enumerable.Range(0, _nodes + 1).Select(id => id == requester.Id ? 1 : 0)]);
+                    while (requester.Inbox.TryPeek(out var next) && next is GroupEvent.Message)
+                        DeliverInbox(requester, 1);
+                    requester.StalledUntil = _step + _random.Next(200);
+                    break;
+                case < 92:
+                    _group.Repartition([.. Enumerable.Range(0, _nodes + 1).Select(_ => _random.Next(2))]);
+                    if (PickNode(_ => _random.Next(2) == 0) is { } stalled)
+                        stalled.StalledUntil = _step + _random.Next(200);
+                    break;
+                case < 93:
+                    _group.Repartition(new int[_nodes + 1]);
+                    break;
+                case < 95:
+                    // Killed: its connections go with it.
+                    if (PickNode(_ => true) is { } killed)
+                        _group.Remove(killed);
+                    break;
+                case < 97:
+                    var id = 1 + _random.Next(_nodes);
+                    if (Find(id) is null)
+                        Start(id);
+                    break;
+                case < 98:
+                    Fence();
+                    break;
+                case < 99:
+                    // In good order.
+                    if (PickNode(_ => true) is { } departing)
+                    {
+                        departing.End();
+                        while (departing.Outbox.Count > 0 && _random.Next(4) > 0)
+                            _group.TryDeliverOne();
+                        _group.Remove(departing);
+                    }
+
+                    break;
+                default:
+                    // Its corosync dies, and not its connections; a new contact is a new member.
+                    if (PickNode(_ => true) is { } isolated)
+                    {
+                        _group.Remove(isolated);
+                        isolated.LoseContact();
+                        isolated.Book.OnConnected(isolated.Id);
+                        _group.Add(isolated);
+                        isolated.IsAlive = true;
+                    }
+
+                    break;
+            }
+        }
+
+        private void DeliverInbox(SimNode node, int max)
+        {
+            for (; max > 0 && node.Inbox.Count > 0; max--)
+            {
+                node.Handle();
+                AssertInvariant();
+            }
+        }
+
+        /// <summary>
+        /// A part with quorum has a host that it does not reach powered off, and learns of that when it is so.
+        /// </summary>
+        private void Fence()
+        {
+            if (PickNode(node => node.Book.IsQuorate && node.Book.InDoubt.Any()) is not { } fencer)
+                return;
+            var view = fencer.Book.ViewId;
+            var target = fencer.Book.InDoubt.ElementAt(_random.Next(fencer.Book.InDoubt.Count()));
+            if (_group.PartitionByHost[target] == _group.PartitionByHost[fencer.Id] && Find(target) is not null)
+                return;
+            if (Find(target) is { } victim)
+                _group.Remove(victim);
+            fencer.Book.OnNodeOff(target, view);
+        }
+
+        private void Start(int id) => _group.Add(new SimNode(id, _nodes, _terms) { Demand = _random.Next(Total + 10) });
+
+        private SimNode? Find(int id) => _group.Nodes.Find(node => node.Id == id);
+
+        private SimNode? PickNode(Predicate<SimNode> predicate)
+        {
+            var found = _group.Nodes.FindAll(predicate);
+            return found.Count == 0 ? null : found[_random.Next(found.Count)];
+        }
+
+        /// <summary>Runs after each event, millions of times: the message is made only for a failure.</summary>
+        private void AssertInvariant()
+        {
+            var sum = 0;
+            foreach (var node in _group.Nodes)
+                sum += node.Allowed;
+            if (sum <= Total)
+                return;
+            Assert.Fail(
+                $"seed {_seed}, {_nodes} nodes, step {_step}, dice {_last}: {sum} of {Total}: {string.Join(", ", _group.Nodes.Select(node => $"{node.Id} limit {node.Limit} open {node.OpenCount}"))}"
+            );
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using Dcp.Server.Cluster;
+
+namespace Dcp.Tests.Cluster.SharedLimits;
+
+/// <summary>
+/// Corosync's process group in its worst permitted behavior. All members of a partition deliver the same messages in
+/// the same order, but each at its own speed. When the membership changes, nodes that stay together have delivered the
+/// same messages, but others may not have, and unsent messages are sent in the next membership. The seed determines
+/// everything.
+/// </summary>
+internal sealed class SimGroup(Random random, int nodes)
+{
+    private sealed class NetworkPartition
+    {
+        internal List<SimNode> Members { get; } = [];
+    }
+
+    private NetworkPartition[] _partitions = [];
+    private int _nextProcess = 100;
+
+    internal List<SimNode> Nodes { get; } = [];
+
+    /// <summary>The network's partitions: a number for each host, equal for hosts that can communicate.</summary>
+    internal int[] PartitionByHost { get; private set; } = new int[nodes + 1];
+
+    internal void Add(SimNode node)
+    {
+        node.Process = _nextProcess++;
+        Nodes.Add(node);
+        Repartition(PartitionByHost);
+    }
+
+    internal void Remove(SimNode node)
+    {
+        node.IsAlive = false;
+        Nodes.Remove(node);
+        Repartition(PartitionByHost);
+    }
+
+    /// <summary>One message of one member is put into the order of its part.</summary>
+    internal bool TryDeliverOne()
+    {
+        var senders = Nodes.Where(node => node.Outbox.Count > 0).ToList();
+        if (senders.Count == 0)
+            return false;
+        Deliver(senders[random.Next(senders.Count)]);
+        return true;
+    }
+
+    /// <summary>A change of membership at all hosts that it concerns.</summary>
+    internal void Repartition(int[] partitionByHost)
+    {
+        PartitionByHost = partitionByHost;
+        var parts = Nodes
+            .GroupBy(node => partitionByHost[node.Id])
+            .Select(group =>
+            {
+                NetworkPartition part = new();
+                part.Members.AddRange(group);
+                return part;
+            })
+            .ToArray();
+        foreach (var part in parts)
+        {
+            var old = _partitions.Where(other => other.Members.Exists(part.Members.Contains)).ToList();
+            if (
+                old.Count == 1
+                && old[0].Members.Count == part.Members.Count
+                && old[0].Members.TrueForAll(part.Members.Contains)
+            )
+                continue;
+
+            // Some messages that are still being sent are delivered in the old membership, among the nodes that stay
+            // together.
+            foreach (var remains in old)
+            {
+                var survivors = remains.Members.Where(part.Members.Contains).ToList();
+                for (var extra = random.Next(4); extra > 0; extra--)
+                {
+                    var senders = survivors.Where(node => node.Outbox.Count > 0).ToList();
+                    if (senders.Count == 0)
+                        break;
+                    var sender = senders[random.Next(senders.Count)];
+                    var message = sender.Outbox.Dequeue();
+                    foreach (var node in survivors)
+                        node.Inbox.Enqueue(new GroupEvent.Message(new GroupMember(sender.Id, sender.Process), message));
+                }
+            }
+
+            GroupMember[] members = [.. part.Members.Select(node => new GroupMember(node.Id, node.Process))];
+            foreach (var node in part.Members)
+            {
+                // Corosync's quorum is no part of the order.
+                if (random.Next(2) == 0)
+                    node.Inbox.Enqueue(new GroupEvent.MembershipChange(members));
+                node.Inbox.Enqueue(new GroupEvent.Quorum(HasQuorum(node, partitionByHost)));
+                if (
+                    node.Inbox.All(groupEvent =>
+                        groupEvent is not GroupEvent.MembershipChange last || last.Members != members
+                    )
+                )
+                    node.Inbox.Enqueue(new GroupEvent.MembershipChange(members));
+            }
+        }
+
+        _partitions = parts;
+    }
+
+    /// <summary>By hosts, whether their dcp runs or not; two hosts have two_node.</summary>
+    private bool HasQuorum(SimNode node, int[] partitionByHost)
+    {
+        var survivors = Enumerable.Range(1, nodes).Count(host => partitionByHost[host] == partitionByHost[node.Id]);
+        return nodes == 2 || 2 * survivors > nodes;
+    }
+
+    private void Deliver(SimNode sender)
+    {
+        var part = _partitions.First(found => found.Members.Contains(sender));
+        var message = sender.Outbox.Dequeue();
+        foreach (var node in part.Members)
+            node.Inbox.Enqueue(new GroupEvent.Message(new GroupMember(sender.Id, sender.Process), message));
+    }
+}

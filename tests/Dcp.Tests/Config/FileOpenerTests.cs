@@ -1,0 +1,23 @@
+using System.Diagnostics;
+using Dcp.Server.Config.Ini;
+using Dcp.Tests.Hosting;
+
+namespace Dcp.Tests.Config;
+
+[Collection<StartsProcesses>]
+public sealed class FileOpenerTests
+{
+    [Fact]
+    public async Task A_pipe_is_read_to_its_end_and_not_waited_for_without_a_writer()
+    {
+        using TempFolder folder = new();
+        var pipe = folder["pipe"];
+        using (var make = Process.Start("mkfifo", [pipe]))
+            await make.WaitForExitAsync(TestContext.Current.CancellationToken);
+        Assert.Null(FileOpener.Open(pipe, TimeSpan.Zero));
+
+        using var writer = Process.Start("sh", ["-c", "(echo a; sleep 0.1; echo b) > \"$0\"", pipe]);
+        Assert.Equal("a\nb\n", TextFile.Read(pipe, 100, out _, out _));
+        await writer.WaitForExitAsync(TestContext.Current.CancellationToken);
+    }
+}

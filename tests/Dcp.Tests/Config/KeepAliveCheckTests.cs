@@ -1,0 +1,52 @@
+using System.CommandLine;
+using Dcp.Cli.Commands;
+
+namespace Dcp.Tests.Config;
+
+public sealed class KeepAliveCheckTests
+{
+    private const string ValidConfig =
+        "[pgbouncer]\nauth_type = any\nlisten_addr = 127.0.0.1\n[databases]\na = host=x user=u\n";
+
+    [Fact]
+    public void A_file_that_lets_vanished_clients_keep_their_locks_for_long_gets_a_note()
+    {
+        using TempFolder folder = new();
+        var open = ValidConfig.Replace("127.0.0.1", "*") + "[pgbouncer]\n";
+        var path = folder.Write("open.ini", $"{open}tcp_keepidle = 7200\n");
+        var withoutKeepalive = folder.Write("mute.ini", $"{open}tcp_keepalive = 0\n");
+        var withKeepalive = folder.Write(
+            "heeded.ini",
+            $"{open}tcp_keepidle = 60\ntcp_keepintvl = 10\ntcp_keepcnt = 3\ntcp_user_timeout = 90000\n"
+        );
+
+        var (code, output, error) = Run(path);
+
+        Assert.Equal((0, $"{path}: 0 errors, 0 warnings\n"), (code, output));
+        Assert.StartsWith(
+            $"{path}:7: note: a client that becomes unreachable in a transaction "
+                + "holds its server connection and locks for 2 h ",
+            error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "and locks until dcp exits; tcp_keepidle = 60",
+            Run(withoutKeepalive).Error,
+            StringComparison.Ordinal
+        );
+        Assert.Empty(Run(withKeepalive).Error);
+        Assert.Empty(Run(folder.Write("ended.ini", $"{open}idle_transaction_timeout = 60\n")).Error);
+    }
+
+    private static RootCommand CreateRoot() => new() { CheckCommand.Create() };
+
+    private static (int Code, string Output, string Error) Run(params string[] args)
+    {
+        using StringWriter output = new() { NewLine = "\n" };
+        using StringWriter error = new() { NewLine = "\n" };
+        var code = CreateRoot()
+            .Parse(["check", .. args])
+            .Invoke(new InvocationConfiguration { Output = output, Error = error });
+        return (code, output.ToString(), error.ToString());
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text.RegularExpressions;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// ARCHITECTURE.md as rules: its tables say which projects and layers there are and what each may use.
+/// </summary>
+internal static partial class ArchitectureMap
+{
+    public const string File = "ARCHITECTURE.md";
+
+    private static readonly string Text = Repository.Read(File);
+
+    /// <summary>Projects of src/ and the projects that each may refer to.</summary>
+    public static IReadOnlyDictionary<string, string[]> Projects { get; } = Uses("## Projects");
+
+    /// <summary>The same of tools/.</summary>
+    public static IReadOnlyDictionary<string, string[]> Tools { get; } = Uses("## Tools");
+
+    /// <summary>Layers of Dcp.Server; each uses only those before it.</summary>
+    public static IReadOnlyList<string> Layers { get; } =
+    [.. Table("## Rooms of `Dcp.Server`").Select(row => Name(row[0]))];
+
+    /// <summary>The file of each step of a query; it has the name of its type.</summary>
+    public static IReadOnlyList<string> Steps { get; } = [.. Table("## A query's way").Select(row => Name(row[^1]))];
+
+    /// <summary>All that stands in backquotes and looks like a path or a source file.</summary>
+    public static IReadOnlyList<string> Paths { get; } =
+    [.. PathInBackquotesRegex().Matches(Text).Select(match => match.Groups[1].Value.TrimEnd('/')).Distinct()];
+
+    /// <summary>Rows of the first table behind the heading, without its head, as trimmed cells.</summary>
+    private static IEnumerable<string[]> Table(string heading)
+    {
+        var lines = Text.Split('\n');
+        var start = Array.FindIndex(lines, line => line.StartsWith(heading, StringComparison.Ordinal));
+        Assert.True(start >= 0, $"{File} has no heading '{heading}'");
+        return lines[start..]
+            .SkipWhile(line => !line.StartsWith('|'))
+            .TakeWhile(line => line.StartsWith('|'))
+            .Skip(2)
+            .Select(line => line.Split('|')[1..^1].Select(cell => cell.Trim()).ToArray());
+    }
+
+    private static Dictionary<string, string[]> Uses(string heading) =>
+        Table(heading).ToDictionary(row => Name(row[0]), row => GetUses(row[^1]));
+
+    private static string Name(string cell) => cell.Trim('`');
+
+    private static string[] GetUses(string cell) =>
+        cell == "nothing"
+            ? []
+            : [.. cell.Split(',', StringSplitOptions.TrimEntries).Select(name => $"Dcp.{Name(name)}")];
+
+    [GeneratedRegex(@"`((?:[\w.-]+/)+[\w.-]*|[\w.-]+\.cs)`")]
+    private static partial Regex PathInBackquotesRegex();
+}

@@ -1,0 +1,64 @@
+using System.Buffers.Binary;
+using System.Reflection;
+using System.Reflection.Emit;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>Finds the types and methods that a type uses, from its compiled code.</summary>
+internal static class CallGraph
+{
+    private const BindingFlags DeclaredMembers =
+        BindingFlags.Public
+        | BindingFlags.NonPublic
+        | BindingFlags.Instance
+        | BindingFlags.Static
+        | BindingFlags.DeclaredOnly;
+
+    private static readonly Dictionary<short, OpCode> s_codes = typeof(OpCodes)
+        .GetFields()
+        .Select(field => (OpCode)field.GetValue(null)!)
+        .ToDictionary(code => code.Value);
+
+    /// <summary>Types that the compiler creates for lambdas and async methods count as part of the type.</summary>
+    internal static IEnumerable<Type> GetCalledTypes(Type type) =>
+        MethodsOf(type)
+            .SelectMany(OperandsOf)
+            .Select(operand => (operand.Member as MethodBase)?.DeclaringType)
+            .OfType<Type>()
+            .Concat(type.GetNestedTypes(DeclaredMembers).SelectMany(GetCalledTypes))
+            .Distinct();
+
+    internal static IEnumerable<MethodBase> MethodsOf(Type type) =>
+        type.GetMethods(DeclaredMembers).Concat<MethodBase>(type.GetConstructors(DeclaredMembers));
+
+    /// <summary>The instructions of a method that refer to a method or a type.</summary>
+    internal static IEnumerable<(OpCode Code, MemberInfo Member)> OperandsOf(MethodBase method)
+    {
+        if (method.GetMethodBody()?.GetILAsByteArray() is not { } body)
+            yield break;
+        for (var position = 0; position < body.Length; )
+        {
+            var code = s_codes[body[position] == 0xFE ? (short)(0xFE00 | body[position + 1]) : body[position]];
+            position += code.Size;
+            if (code.OperandType is OperandType.InlineMethod or OperandType.InlineType)
+            {
+                var member = method.Module.ResolveMember(
+                    BinaryPrimitives.ReadInt32LittleEndian(body.AsSpan(position)),
+                    method.DeclaringType!.GetGenericArguments(),
+                    method.IsGenericMethod ? method.GetGenericArguments() : null
+                );
+                yield return (code, member!);
+            }
+
+            position += code.OperandType switch
+            {
+                OperandType.InlineNone => 0,
+                OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
+                OperandType.InlineVar => 2,
+                OperandType.InlineI8 or OperandType.InlineR => 8,
+                OperandType.InlineSwitch => 4 + (4 * BinaryPrimitives.ReadInt32LittleEndian(body.AsSpan(position))),
+                _ => 4,
+            };
+        }
+    }
+}

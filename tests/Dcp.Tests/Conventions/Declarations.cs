@@ -1,0 +1,80 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>The types and functions of all sources, as the compiler reads them, with their sizes in lines.</summary>
+internal static class Declarations
+{
+    private static readonly Declaration[] s_all =
+    [
+        .. Repository.Sources.AsParallel().AsOrdered().SelectMany(source => Parse(source.Path, source.Text)),
+    ];
+
+    private enum Kind
+    {
+        Type,
+        Function,
+    }
+
+    /// <summary>By full name. A type counts with all its parts and with the types inside.</summary>
+    public static IReadOnlyDictionary<string, int> Types { get; } =
+        GroupByName(Kind.Type).ToDictionary(type => type.Key, type => type.Sum(part => part.Lines));
+
+    /// <summary>By full name. Of several with one name, the longest counts.</summary>
+    public static IReadOnlyDictionary<string, int> Functions { get; } =
+        GroupByName(Kind.Function).ToDictionary(function => function.Key, function => function.Max(one => one.Lines));
+
+    /// <summary>The types of each file, without those inside of others, by the file's path.</summary>
+    public static ILookup<string, string> Files { get; } =
+        s_all.Where(one => one.IsOuter).ToLookup(one => one.Path, one => one.Name.Split('.')[^1]);
+
+    private static IEnumerable<IGrouping<string, Declaration>> GroupByName(Kind kind) =>
+        s_all.Where(one => one.Kind == kind).GroupBy(one => one.Name);
+
+    private static IEnumerable<Declaration> Parse(string path, string text) =>
+        from node in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes(MayDeclare)
+        let kind = GetKind(node)
+        where kind is not null
+        let span = node.SyntaxTree.GetLineSpan(node.Span)
+        select new Declaration(
+            path,
+            string.Join('.', node.AncestorsAndSelf().Reverse().Select(GetName).OfType<string>()),
+            kind.Value,
+            1 + span.EndLinePosition.Line - span.StartLinePosition.Line,
+            kind == Kind.Type && node.Parent is not BaseTypeDeclarationSyntax
+        );
+
+    /// <summary>Bodies are most of a source, and declare nothing that counts here.</summary>
+    private static bool MayDeclare(SyntaxNode node) =>
+        node
+            is CompilationUnitSyntax
+                or BaseNamespaceDeclarationSyntax
+                or BaseTypeDeclarationSyntax
+                or BasePropertyDeclarationSyntax
+                or AccessorListSyntax;
+
+    private static Kind? GetKind(SyntaxNode node) =>
+        node switch
+        {
+            BaseTypeDeclarationSyntax or DelegateDeclarationSyntax => Kind.Type,
+            BaseMethodDeclarationSyntax or AccessorDeclarationSyntax => Kind.Function,
+            PropertyDeclarationSyntax { ExpressionBody: not null } => Kind.Function,
+            _ => null,
+        };
+
+    private static string? GetName(SyntaxNode node) =>
+        node switch
+        {
+            BaseNamespaceDeclarationSyntax ns => ns.Name.ToString(),
+            BaseTypeDeclarationSyntax type => type.Identifier.Text,
+            DelegateDeclarationSyntax type => type.Identifier.Text,
+            MethodDeclarationSyntax method => method.Identifier.Text,
+            PropertyDeclarationSyntax property => property.Identifier.Text,
+            ConstructorDeclarationSyntax => "new",
+            _ => null,
+        };
+
+    private sealed record Declaration(string Path, string Name, Kind Kind, int Lines, bool IsOuter);
+}

@@ -1,0 +1,35 @@
+using System.Text.RegularExpressions;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>The differences between databases are properties of <c>Dialect</c>, so that one file lists them.</summary>
+public sealed partial class DialectTests
+{
+    /// <summary>The files that define the dialects, select one by flavor or login, or log that choice.</summary>
+    private static readonly string[] s_selectors =
+    [
+        "Dialect.cs",
+        "CockroachDefaults.cs",
+        "ConfigDraft.cs",
+        "Database.cs",
+        "DatabaseConfig.cs",
+        "DatabaseKeys.cs",
+        "ValueKinds.cs",
+        "Pool.Welcome.cs",
+        "PoolerLog.cs",
+        "ServerConnection.Session.cs",
+    ];
+
+    [Fact]
+    public void Only_detection_tests_for_a_product() =>
+        Repository.AssertNone(
+            Repository
+                .Sources.Where(source => source.Path.StartsWith("src/", StringComparison.Ordinal))
+                .Where(source => !s_selectors.Contains(Path.GetFileName(source.Path)))
+                .SelectMany(source => source.Find(ProductTest()))
+                .Select(found => $"{found}: use a property of Dialect instead")
+        );
+
+    [GeneratedRegex(@"\b(Flavor|Dialect)\.(CockroachDb|PostgreSql)\b|[iI]sCockroach")]
+    private static partial Regex ProductTest();
+}

@@ -1,0 +1,53 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Dcp.Net;
+using Dcp.Server.Hosting;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// src/Dcp/hot-methods.txt names methods as the native compiler does. The compiler silently ignores unknown names, so a
+/// release must not have any. Between releases, a rename only makes dcp a little slower.
+/// </summary>
+[Trait("Category", "Release")]
+public sealed partial class HotMethodsTests
+{
+    private const BindingFlags Declared =
+        BindingFlags.DeclaredOnly
+        | BindingFlags.Public
+        | BindingFlags.NonPublic
+        | BindingFlags.Instance
+        | BindingFlags.Static;
+
+    [Fact]
+    public void Each_name_is_that_of_a_method()
+    {
+        Assembly[] assemblies = [typeof(Reactor).Assembly, typeof(MessageScanner).Assembly, typeof(Product).Assembly];
+        var methods = (
+            from assembly in assemblies
+            from type in assembly.GetTypes()
+            from method in type.GetMembers(Declared).OfType<MethodBase>()
+            select Normalize($"{assembly.GetName().Name}.{type.FullName}__{method.Name}")
+        ).ToHashSet();
+
+        Repository.AssertNone(
+            from name in File.ReadLines(Repository.GetPath("src/Dcp/hot-methods.txt"))
+            where name.StartsWith("Dcp_", StringComparison.Ordinal)
+            where !methods.Contains(Normalize(TypeArgumentsRegex().Replace(name, "")))
+            select $"{name}: there is no such method; run bench/refresh-profiles"
+        );
+    }
+
+    /// <summary>Without the numbers that the compiler gives to what it makes itself, and to overloads.</summary>
+    private static string Normalize(string name) => NumberRegex().Replace(MarkRegex().Replace(name, "_"), "");
+
+    [GeneratedRegex("<.*>")]
+    private static partial Regex TypeArgumentsRegex();
+
+    [GeneratedRegex("[^A-Za-z0-9_]")]
+    private static partial Regex MarkRegex();
+
+    [GeneratedRegex("_+[0-9]+(?=_|$)")]
+    private static partial Regex NumberRegex();
+}

@@ -1,0 +1,103 @@
+using System.Text.RegularExpressions;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// Checks that docs/messages.md lists all errors that clients can get, each with its SQLSTATE, and no others.
+/// </summary>
+public sealed partial class MessageTests
+{
+    private const string Page = "docs/messages.md";
+
+    /// <summary>Errors that never leave dcp.</summary>
+    private static readonly string[] s_internalErrors = ["not in sync", "the session may have temporary tables"];
+
+    private static readonly (string Source, string Text)[] s_sources =
+    [
+        .. from source in Repository.Sources
+        where
+            source.Path.StartsWith("src/Dcp.Server/", StringComparison.Ordinal)
+            || source.Path.StartsWith("src/Dcp.Wire/Authentication/", StringComparison.Ordinal)
+        where !source.Path.Contains("/Admin/", StringComparison.Ordinal)
+        select (source.Path, BrokenRegex().Replace(source.Text, "")),
+    ];
+
+    private static readonly (string Text, string States)[] s_rows =
+    [
+        .. from Match row in RowRegex().Matches(Repository.Read(Page))
+        from Match text in TypedRegex().Matches(row.Groups[1].Value)
+        select (text.Groups[1].Value, row.Groups[2].Value),
+    ];
+
+    [Fact]
+    public void Every_message_is_on_the_page_with_its_SQLSTATE() =>
+        Repository.AssertNone(
+            from source in s_sources
+            from message in GetMessages(source.Text)
+            where !s_internalErrors.Contains(message.Text) && !message.Text.Contains('{')
+            where !s_rows.Any(row => row.Text == message.Text && row.States.Contains(message.State))
+            select $"{source.Source}: {Page} lacks `{message.Text}` with {message.State}, its cause and what to do"
+        );
+
+    [Fact]
+    public void The_page_has_no_message_that_dcp_does_not_give()
+    {
+        string[] sources = [.. s_sources.Select(source => source.Text.Replace("\\\"", "\"", StringComparison.Ordinal))];
+        Repository.AssertNone(
+            from row in s_rows
+            let parts = row.Text.Split('…').Select(part => part.Trim(' ', '"', ':')).ToArray()
+            where !sources.Any(source => parts.All(part => source.Contains(part, StringComparison.Ordinal)))
+            select $"{Page}: {row.Text}"
+        );
+    }
+
+    /// <summary>
+    /// Texts next to their SQLSTATE, in either order, and those whose SQLSTATE follows from the called method.
+    /// </summary>
+    private static IEnumerable<(string Text, string State)> GetMessages(string source) =>
+        StateFirstRegex()
+            .Matches(source)
+            .Concat(TextFirstRegex().Matches(source))
+            .Select(match => (Normalize(match.Groups["text"].Value), GetState(match.Groups["state"].Value)))
+            .Concat(
+                RefusedRegex()
+                    .Matches(source)
+                    .Select(match => (Normalize(match.Groups[1].Value), SqlState.ProtocolViolation))
+            )
+            .Concat(
+                ClosingRegex()
+                    .Matches(source)
+                    .Select(match => (Normalize(match.Groups[1].Value), SqlState.AdminShutdown))
+            );
+
+    private static string GetState(string name) =>
+        typeof(SqlState).GetField(name)?.GetRawConstantValue() as string ?? name.Trim('"');
+
+    private static string Normalize(string literal) =>
+        PlaceholderRegex().Replace(literal, "…").Replace("\\\"", "\"", StringComparison.Ordinal);
+
+    [GeneratedRegex(@"""\s*\+\s*\$?""")]
+    private static partial Regex BrokenRegex();
+
+    [GeneratedRegex(@"(?:SqlState\.(?<state>\w+)|(?<state>""[0-9][0-9A-Z]{4}"")),\s*\$?""(?<text>(?:[^""\\]|\\.)+)""")]
+    private static partial Regex StateFirstRegex();
+
+    [GeneratedRegex(@"(?:Fail|new)\(\$?""(?<text>(?:[^""\\]|\\.)+)"",[^;]*?SqlState\.(?<state>\w+)\)")]
+    private static partial Regex TextFirstRegex();
+
+    [GeneratedRegex(@"\bRefuse\(\$?""((?:[^""\\]|\\.)+)""")]
+    private static partial Regex RefusedRegex();
+
+    [GeneratedRegex(@"StopRequest\.Closing\(\$?""((?:[^""\\]|\\.)+)""")]
+    private static partial Regex ClosingRegex();
+
+    [GeneratedRegex(@"\{[^}]*\}")]
+    private static partial Regex PlaceholderRegex();
+
+    [GeneratedRegex(@"^\| (`[^|]*) \| ([^|]*) \|", RegexOptions.Multiline)]
+    private static partial Regex RowRegex();
+
+    [GeneratedRegex("`([^`]+)`")]
+    private static partial Regex TypedRegex();
+}

@@ -1,0 +1,60 @@
+using System.IO.Compression;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// src/Dcp/profile.mibc tells the native compiler how often each branch of a busy method runs. It passes over methods
+/// that no longer exist, and the program gets slower without a word.
+/// </summary>
+public sealed class ProfileTests
+{
+    /// <summary>The file cannot be edited, so a few renamed methods must not be a reason to make it again.</summary>
+    private const double MinKnownShare = 0.8;
+
+    private static readonly string s_profile = Repository.GetPath("src/Dcp/profile.mibc");
+
+    /// <summary>If <c>DCP_PROFILE</c> names a file of counts, makes the profile first: see bench/profile.</summary>
+    [Fact]
+    public void Most_methods_of_the_profile_exist()
+    {
+        if (Environment.GetEnvironmentVariable("DCP_PROFILE") is { } counts)
+            ProfileWriter.Write(counts, s_profile);
+        var known = ProfileWriter.Methods.Select(ProfileWriter.GetName).ToHashSet();
+        var names = Names();
+        var missing = names.Where(name => !known.Contains(name)).ToArray();
+        Assert.NotEmpty(names);
+        Assert.True(
+            missing.Length <= (1 - MinKnownShare) * names.Length,
+            $"run bench/refresh-profiles: {missing.Length} of {names.Length} methods are gone, such as {missing.FirstOrDefault()}"
+        );
+    }
+
+    private static string[] Names()
+    {
+        using var archive = ZipFile.OpenRead(s_profile);
+        using var content = archive.Entries.Single().Open();
+        using MemoryStream copy = new();
+        content.CopyTo(copy);
+        copy.Position = 0;
+        using PEReader file = new(copy);
+        var reader = file.GetMetadataReader();
+        return
+        [
+            .. from handle in reader.MemberReferences
+            let member = reader.GetMemberReference(handle)
+            where member.Parent.Kind == HandleKind.TypeReference
+            select $"{GetName(reader, (TypeReferenceHandle)member.Parent)}.{reader.GetString(member.Name)}",
+        ];
+    }
+
+    private static string GetName(MetadataReader reader, TypeReferenceHandle handle)
+    {
+        var type = reader.GetTypeReference(handle);
+        var name = reader.GetString(type.Name);
+        if (type.ResolutionScope.Kind == HandleKind.TypeReference)
+            return $"{GetName(reader, (TypeReferenceHandle)type.ResolutionScope)}+{name}";
+        return type.Namespace.IsNil ? name : $"{reader.GetString(type.Namespace)}.{name}";
+    }
+}

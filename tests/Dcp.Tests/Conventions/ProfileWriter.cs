@@ -1,0 +1,145 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Reflection;
+using System.Reflection.Emit;
+using Dcp.Net;
+using Dcp.Server.Hosting;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// Turns the counts that the .NET runtime writes (DOTNET_WritePGOData) into a profile for the native compiler: an
+/// assembly with one method for each profiled one, whose instructions are the data. .NET's own tool for such files,
+/// dotnet-pgo, is not published.
+/// </summary>
+internal static class ProfileWriter
+{
+    /// <summary>A method is busy if one of its branches has run so often.</summary>
+    private const uint HotThreshold = 2000;
+
+    private const BindingFlags Declared =
+        BindingFlags.DeclaredOnly
+        | BindingFlags.Public
+        | BindingFlags.NonPublic
+        | BindingFlags.Instance
+        | BindingFlags.Static;
+
+    /// <summary>The methods that can be in a profile. Generic ones cannot.</summary>
+    public static IEnumerable<MethodBase> Methods { get; } =
+    [
+        .. from assembly in (Assembly[])
+            [typeof(Reactor).Assembly, typeof(MessageScanner).Assembly, typeof(Product).Assembly]
+        from type in assembly.GetTypes()
+        where !type.ContainsGenericParameters
+        from method in type.GetMembers(Declared).OfType<MethodBase>()
+        where !method.ContainsGenericParameters
+        select method,
+    ];
+
+    public static string GetName(MethodBase method) => $"{method.DeclaringType!.FullName}.{method.Name}";
+
+    public static void Write(string counts, string profile)
+    {
+        var known = Methods.ToLookup(GetName);
+        AssemblyName name = new("profile");
+        PersistedAssemblyBuilder assembly = new(name, typeof(object).Assembly);
+        var module = assembly.DefineDynamicModule(name.Name!);
+        var all = Define(module, "AssemblyDictionary");
+        foreach (var (index, counted) in Read(counts).Index())
+        {
+            // The runtime cannot write the token of a constructor.
+            if (counted.Find(known) is not MethodInfo method)
+                continue;
+            var one = Define(module, $"Method{index}");
+            counted.Emit(one.GetILGenerator(), method);
+            var list = all.GetILGenerator();
+            list.Emit(OpCodes.Ldstr, $"{method.DeclaringType!.Assembly.GetName().Name};");
+            list.Emit(OpCodes.Ldtoken, one);
+            list.Emit(OpCodes.Pop);
+        }
+
+        all.GetILGenerator().Emit(OpCodes.Ret);
+        module.CreateGlobalFunctions();
+        File.Delete(profile);
+        using var archive = ZipFile.Open(profile, ZipArchiveMode.Create);
+        using var entry = archive.CreateEntry($"{Path.GetFileName(profile)}.dll", CompressionLevel.SmallestSize).Open();
+        using MemoryStream content = new();
+        assembly.Save(content);
+        entry.Write(content.ToArray());
+    }
+
+    private static MethodBuilder Define(ModuleBuilder module, string name) =>
+        module.DefineGlobalMethod(name, MethodAttributes.Public | MethodAttributes.Static, typeof(void), []);
+
+    /// <summary>The busy methods in the runtime's file.</summary>
+    private static IEnumerable<CountedMethod> Read(string file)
+    {
+        var lines = File.ReadAllLines(file);
+        for (var i = 0; i < lines.Length; i++)
+        {
+            if (!lines[i].StartsWith("@@@", StringComparison.Ordinal))
+                continue;
+            var size = Convert.ToInt32(lines[i].Split(' ')[6], 16);
+            var name = lines[i + 1]["MethodName: ".Length..];
+            List<CountedBranch> branches = [];
+            for (i += 3; lines[i].StartsWith("Schema", StringComparison.Ordinal); i++)
+            {
+                var words = lines[i].Split(' ');
+                var (kind, offset, other) = (Number(words[2]), Number(words[4]), Number(words[8]));
+                var values = Number(words[6]);
+                if (kind is CountedBranch.BlockKind or CountedBranch.EdgeKind && values == 1)
+                    branches.Add(new CountedBranch(kind, offset, other, Number(lines[i + 1])));
+                i += (int)values;
+            }
+
+            i--;
+            if (branches.Any(branch => branch.Count >= HotThreshold))
+                yield return new CountedMethod(name, size, branches);
+        }
+    }
+
+    private static uint Number(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
+}
+
+/// <summary>The counts of one method.</summary>
+/// <param name="Size">The length of its instructions in bytes, which tells overloads apart.</param>
+internal sealed record CountedMethod(string Name, int Size, IReadOnlyList<CountedBranch> Branches)
+{
+    /// <summary>All parts of a record follow: offset, kind, number of values, target.</summary>
+    private const int AllPartsMask = 0xF;
+
+    public MethodBase? Find(ILookup<string, MethodBase> known)
+    {
+        MethodBase[] named = [.. known[Name]];
+        return named.Length == 1
+            ? named[0]
+            : named.SingleOrDefault(method => method.GetMethodBody()?.GetILAsByteArray()?.Length == Size);
+    }
+
+    /// <summary>Writes the counts in the form that the compiler reads.</summary>
+    public void Emit(ILGenerator code, MethodInfo method)
+    {
+        code.Emit(OpCodes.Ldtoken, method);
+        code.Emit(OpCodes.Ldstr, "InstrumentationDataStart");
+        foreach (var branch in Branches)
+        {
+            foreach (var part in (uint[])[AllPartsMask, branch.Offset, branch.Kind, 1, branch.Other, branch.Count])
+                code.Emit(OpCodes.Ldc_I4, (int)part);
+        }
+
+        code.Emit(OpCodes.Ldstr, "InstrumentationDataEnd");
+        code.Emit(OpCodes.Pop);
+        code.Emit(OpCodes.Ret);
+    }
+}
+
+/// <summary>The number of times that a branch or a block of instructions has run.</summary>
+/// <param name="Kind">The compiler's number for the kind of count.</param>
+/// <param name="Offset">The beginning, in bytes from the method's first instruction.</param>
+/// <param name="Other">The branch's target.</param>
+internal readonly record struct CountedBranch(uint Kind, uint Offset, uint Other, uint Count)
+{
+    public const uint BlockKind = 0x41;
+    public const uint EdgeKind = 0x181;
+}

@@ -1,0 +1,41 @@
+using System.Xml;
+using System.Xml.Linq;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>Permitted references between the projects, and the reason for each package.</summary>
+public sealed class ProjectTests
+{
+    [Fact]
+    public void Projects_use_only_what_the_map_allows() =>
+        Repository.AssertNone(
+            from project in Repository.Projects
+            from reference in XDocument.Load(Repository.GetPath(project)).Descendants("ProjectReference")
+            let used = GetName((string)reference.Attribute("Include")!)
+            where
+                !(
+                    ArchitectureMap.Projects.GetValueOrDefault(GetName(project))
+                    ?? ArchitectureMap.Tools[GetName(project)]
+                ).Contains(used)
+            select $"{project} uses {used}"
+        );
+
+    [Fact]
+    public void Production_code_does_not_use_the_tools() =>
+        Repository.AssertNone(
+            from project in ArchitectureMap.Projects
+            from used in project.Value.Intersect(ArchitectureMap.Tools.Keys)
+            select $"{project.Key} is in src/ and uses {used}, which is in tools/"
+        );
+
+    [Fact]
+    public void Every_package_has_a_stated_reason() =>
+        Repository.AssertNone(
+            from package in XDocument.Load(Repository.GetPath("Directory.Packages.props")).Descendants("PackageVersion")
+            let before = package.NodesBeforeSelf().LastOrDefault(node => node is not XText)
+            where before is not { NodeType: XmlNodeType.Comment }
+            select $"{package.Attribute("Include")?.Value} has no comment before it"
+        );
+
+    private static string GetName(string project) => Path.GetFileNameWithoutExtension(project.Replace('\\', '/'));
+}

@@ -1,0 +1,67 @@
+using Dcp.Cli.Commands;
+using Dcp.Tools;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// Readers paste samples as they are printed. Those that one machine can run are run by the system tests
+/// (<c>Docs/SampleRunTests</c>); these rules hold for the others too.
+/// </summary>
+public sealed class SampleTests
+{
+    private static readonly string[] s_languages = ["sh", "sql", "ini", "hba", "haproxy", "yaml", "csharp", "text"];
+
+    private static readonly Sample[] s_samples =
+    [
+        .. from page in Repository.Files
+        where page == "README.md" || (page.StartsWith("docs/", StringComparison.Ordinal) && page.EndsWith(".md"))
+        from sample in Sample.Parse(page, Repository.Read(page))
+        select sample,
+    ];
+
+    [Fact]
+    public void Every_sample_names_its_language() =>
+        Repository.AssertNone(
+            s_samples
+                .Where(sample => !s_languages.Contains(sample.Language))
+                .Select(sample => $"{sample.Location}: the fence names none of {string.Join(", ", s_languages)}")
+        );
+
+    /// <summary>In a file it would be part of the value, and where a shell allows it, it is often pasted into one that
+    /// does not.</summary>
+    [Fact]
+    public void No_remark_stands_behind_a_value_or_a_command() =>
+        Repository.AssertNone(
+            from sample in s_samples
+            let remark = sample.Language switch
+            {
+                "sh" => " #",
+                "sql" => " --",
+                "ini" or "hba" => " ;",
+                _ => "\0",
+            }
+            from line in sample.Text.Split('\n')
+            where line.TrimStart().IndexOf(remark, StringComparison.Ordinal) > 0
+            select $"{sample.Location}: {line}"
+        );
+
+    [Fact]
+    public void Every_dcp_command_in_a_sample_is_valid() =>
+        Repository.AssertNone(
+            from sample in s_samples
+            where sample.Language == "sh"
+            from words in ShellText.Commands(sample.Text)
+            let first = words.FindIndex(word => word is "dcp" or "./dcp")
+            where first == 0
+            let parsed = DcpCommand.Create(ToolCommands.Create()).Parse(words.Skip(1).ToArray())
+            where parsed.Errors.Count > 0
+            select $"{sample.Location}: {string.Join(' ', words)}: {parsed.Errors[0].Message}"
+        );
+
+    [Theory]
+    [InlineData("a b && c 'd  e' | f", "a,b;c,d  e;f")]
+    [InlineData("a \\\n  b > file 2>&1; c", "a,b;c")]
+    [InlineData("x=1\n# a b\n(cd \"$x y\")", "x=1;cd,$x y")]
+    public void Commands_are_split_as_a_shell_does(string text, string expected) =>
+        Assert.Equal(expected, string.Join(';', ShellText.Commands(text).Select(words => string.Join(',', words))));
+}

@@ -1,0 +1,99 @@
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// Maximum length of lines, types and functions. Those that are too long now are listed here with their present size as
+/// their own limit, which may only shrink.
+/// </summary>
+public sealed class SizeTests
+{
+    /// <summary>Also in .editorconfig, for the formatter, which leaves comments and literals alone.</summary>
+    private const int MaxLineLength = 120;
+
+    private const int MaxTypeLines = 600;
+    private const int MaxFunctionLines = 70;
+
+    /// <summary>Maximum distance from an own limit before it must be lowered.</summary>
+    private const int Slack = 20;
+
+    private static readonly Dictionary<string, int> s_longTypes = new()
+    {
+        ["Dcp.Server.Targets.TargetSet"] = 670,
+        ["Dcp.Tests.Net.Conformance.TransportTests"] = 1070,
+        ["Dcp.Tests.Simulation.Scripted.ScriptedBackend"] = 943,
+    };
+
+    private static readonly Dictionary<string, int> s_longFunctions = new()
+    {
+        ["Dcp.Cli.Commands.ServeCommand.RunAsync"] = 84,
+        ["Dcp.Server.Config.Schema.CheckKeys.For"] = 92,
+        ["Dcp.SystemTests.LoadBalancing.ImportTests.Imported_Patroni_checks_find_primary_and_standbys_like_HAProxy"] =
+            99,
+        ["Dcp.SystemTests.LoadBalancing.SlowStartTests.A_recovered_server_gets_its_share_gradually"] = 74,
+        ["Dcp.SystemTests.LoadBalancing.StatisticsTests.Every_column_matches_HAProxy_s"] = 100,
+        [
+            "Dcp.SystemTests.Cluster.ProcessGroupTests.A_limit_of_all_nodes_goes_where_it_is_needed_and_is_never_exceeded"
+        ] = 84,
+        ["Dcp.SystemTests.Web.HaproxyCsvTests.Columns_stand_where_HAProxy_has_them_and_rows_are_the_same"] = 92,
+        ["Dcp.SystemTests.Workload.Train.TrainVerifyTests.Verification_counts_and_names_damaged_rows"] = 72,
+        ["Dcp.Tests.Admin.ShowTests.Databases_shows_entries_with_what_applies_to_them"] = 74,
+        ["Dcp.Tests.Cluster.SharedLimits.BudgetSimulationTests.Schedule.RunRandomStep"] = 87,
+        ["Dcp.Tests.Config.ChecksTests.Settings_that_do_not_go_together_are_reported"] = 96,
+        [
+            "Dcp.Tests.Config.HaproxyImport.HaproxyImporterTests.Defaults_are_those_that_a_section_names_and_the_last_word_about_a_check_counts"
+        ] = 77,
+        ["Dcp.Tests.Simulation.Fuzz.ClientCorpus.GenerateRequest"] = 89,
+        ["Dcp.Tests.Simulation.Scripted.ScriptedBackend.ExecuteAsync"] = 93,
+        ["Dcp.Workload.Workloads.Train.TrainStatements.new"] = 83,
+    };
+
+    [Fact]
+    public void No_line_is_long() =>
+        Repository.AssertNone(
+            from source in Repository.Sources
+            from line in source.Text.Split('\n').Index()
+            where line.Item.Length > MaxLineLength && GetMaxWordLength(line.Item) < MaxLineLength / 2
+            let code = source.Code.Split('\n')[line.Index]
+            where code.Length > MaxLineLength || line.Item.TrimStart().StartsWith("//", StringComparison.Ordinal)
+            select $"{source.Path}:{line.Index + 1} has {line.Item.Length} characters, more than {MaxLineLength}"
+        );
+
+    [Fact]
+    public void No_type_is_long() =>
+        Repository.AssertNone(FindViolations(Declarations.Types, MaxTypeLines, s_longTypes));
+
+    [Fact]
+    public void No_function_is_long() =>
+        Repository.AssertNone(FindViolations(Declarations.Functions, MaxFunctionLines, s_longFunctions));
+
+    /// <summary>Small types that belong together may share a file.</summary>
+    [Fact]
+    public void A_file_has_the_name_of_its_type() =>
+        Repository.AssertNone(
+            from file in Declarations.Files
+            let types = file.Distinct().ToArray()
+            where types.Length == 1 && types[0] != Path.GetFileName(file.Key).Split('.')[0]
+            select $"{file.Key} has {types[0]}"
+        );
+
+    /// <summary>One that is as long as that cannot be broken: a link, a pattern.</summary>
+    private static int GetMaxWordLength(string line) => line.Split(' ').Max(word => word.Length);
+
+    private static IEnumerable<string> FindViolations(
+        IReadOnlyDictionary<string, int> sizes,
+        int limit,
+        Dictionary<string, int> exceptions
+    ) =>
+        [
+            .. from one in sizes
+            let own = exceptions.GetValueOrDefault(one.Key, limit)
+            where one.Value > own
+            select $"{one.Key} has {one.Value} lines, more than {own}",
+            .. from one in exceptions
+            let size = sizes.GetValueOrDefault(one.Key)
+            where size > limit && size + Slack < one.Value
+            select $"{one.Key} has only {size} lines: lower its limit",
+            .. exceptions
+                .Keys.Where(name => sizes.GetValueOrDefault(name) <= limit)
+                .Select(name => $"{name} needs no exception any more"),
+        ];
+}

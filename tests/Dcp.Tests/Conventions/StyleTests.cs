@@ -1,0 +1,81 @@
+using System.Text.RegularExpressions;
+
+namespace Dcp.Tests.Conventions;
+
+/// <summary>
+/// Forbidden content of sources. The analyzers check the rest (BannedSymbols.txt, in src/ and tools/).
+/// </summary>
+public sealed partial class StyleTests
+{
+    [Fact]
+    public void Nothing_blocks_on_a_task() =>
+        Repository.AssertNone(Repository.Sources.SelectMany(source => source.Find(BlockingRegex())));
+
+    [Fact]
+    public void Nothing_is_async_void() =>
+        Repository.AssertNone(Repository.Sources.SelectMany(source => source.Find(AsyncVoidRegex())));
+
+    [Fact]
+    public void The_product_never_reads_the_wall_clock() =>
+        Repository.AssertNone(
+            Repository
+                .Sources.Where(source => Repository.IsProgram(source.Path))
+                .SelectMany(source => source.Find(WallClockRegex()))
+        );
+
+    [Fact]
+    public void Nothing_is_left_for_later() =>
+        Repository.AssertNone(
+            from source in Repository.Sources
+            from Match match in DeferredWorkRegex().Matches(source.Text)
+            select $"{source.Path}: {match.Value}"
+        );
+
+    [Fact]
+    public void A_warning_is_switched_off_with_a_reason() =>
+        Repository.AssertNone(
+            from source in Repository.Sources
+            from Match match in PragmaRegex().Matches(source.Text)
+            where !match.Value.Contains("//", StringComparison.Ordinal)
+            select $"{source.Path}: {match.Value.Trim()} has no reason (// ...) on its line"
+        );
+
+    [Fact]
+    public void Property_tests_are_seeded() =>
+        Repository.AssertNone(
+            Repository
+                .Sources.Where(source => source.Text.Contains("using CsCheck;", StringComparison.Ordinal))
+                .SelectMany(source => source.Find(UnseededRegex()))
+        );
+
+    /// <summary>A noun or a verb describes a thing better than "What it does".</summary>
+    [Fact]
+    public void A_summary_begins_with_a_noun_or_a_verb() =>
+        Repository.AssertNone(
+            from source in Repository.Sources
+            from Match match in VagueSummaryRegex().Matches(source.Text)
+            select $"{source.Path}: begin with a noun or a verb: {match.Groups["text"].Value}"
+        );
+
+    [GeneratedRegex(@"\.GetAwaiter\(\)\s*\.GetResult\(\)|\.Wait\(\)|\bThread\.Sleep\b|\bTask\.Wait(?:All|Any)\b")]
+    private static partial Regex BlockingRegex();
+
+    [GeneratedRegex(@"(?<!\.Seeded\(\)\s*)\.Sample\w*\(")]
+    private static partial Regex UnseededRegex();
+
+    [GeneratedRegex(@"\basync void\b")]
+    private static partial Regex AsyncVoidRegex();
+
+    [GeneratedRegex(@"\bDateTime(?:Offset)?\.(?:Utc)?Now\b|\bDateTime\.Today\b")]
+    private static partial Regex WallClockRegex();
+
+    // Written so that this file does not find itself.
+    [GeneratedRegex(@"\bTO[D]O\b|\bFIX[M]E\b|\bHA[C]K\b|\bNotImplemented[E]xception\b")]
+    private static partial Regex DeferredWorkRegex();
+
+    [GeneratedRegex(@"<summary>(?:\s*///\s*)?(?<text>(?:What|Who|How|Why|Where|Which|Whether|It)\b[^\n]*)")]
+    private static partial Regex VagueSummaryRegex();
+
+    [GeneratedRegex(@"^\s*#pragma warning disable[^\n]*", RegexOptions.Multiline)]
+    private static partial Regex PragmaRegex();
+}

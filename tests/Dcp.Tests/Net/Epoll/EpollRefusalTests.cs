@@ -1,0 +1,38 @@
+using System.Net.Sockets;
+using Dcp.Net.Epoll;
+using Dcp.Tests.Net.Conformance;
+
+namespace Dcp.Tests.Net.Epoll;
+
+/// <summary>
+/// The kernel watches no more descriptors for a user than <c>fs.epoll.max_user_watches</c>. Here it refuses because it
+/// cannot watch such a file.
+/// </summary>
+public sealed class EpollRefusalTests
+{
+    [Fact]
+    public async Task A_connection_that_the_kernel_does_not_watch_is_broken_and_the_reactor_continues()
+    {
+        await using var transport = EpollTransport.Start(1, TimeProvider.System, null);
+        var reactor = (EpollReactor)transport.Reactors[0];
+
+        // epoll watches no device that is always ready. The connection closes the descriptor.
+        using var device = File.OpenHandle("/dev/null");
+        var descriptor = (int)device.DangerousGetHandle();
+        device.SetHandleAsInvalid();
+        TaskCompletionSource<SocketError> notified = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        reactor.Post(() => _ = RunAsync());
+
+        Assert.Equal(SocketError.AccessDenied, await notified.Task);
+
+        async Task RunAsync()
+        {
+            EpollConnection rejected = new(reactor, descriptor, AddressFamily.InterNetwork);
+            var activity = ConnectionScripts.AttachSignal(rejected);
+            rejected.EnsureReceiving();
+            await ConnectionScripts.DrainAsync(rejected, activity);
+            notified.SetResult(rejected.Error);
+            rejected.Abort();
+        }
+    }
+}

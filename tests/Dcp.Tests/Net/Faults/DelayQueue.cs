@@ -1,0 +1,39 @@
+namespace Dcp.Tests.Net.Faults;
+
+/// <summary>Remembers when bytes may pass, and how many. Times are timestamps of the reactor's clock.</summary>
+internal sealed class DelayQueue
+{
+    private readonly Queue<(long GetDueBytes, int Length)> _parts = new();
+    private int _dueBytes;
+
+    /// <summary>The number of bytes that are waiting, or due but not taken.</summary>
+    internal int Length { get; private set; }
+
+    internal void Add(long due, int length)
+    {
+        _parts.Enqueue((due, length));
+        Length += length;
+    }
+
+    /// <summary>The number of bytes whose time has come.</summary>
+    internal int GetDueBytes(long now)
+    {
+        while (_parts.TryPeek(out var part) && part.GetDueBytes <= now)
+        {
+            _dueBytes += part.Length;
+            _parts.Dequeue();
+        }
+
+        return _dueBytes;
+    }
+
+    /// <summary>The time at which more bytes are due, or null. Call it after <see cref="GetDueBytes"/>.</summary>
+    internal long? NextDue => _parts.TryPeek(out var part) ? part.GetDueBytes : null;
+
+    /// <summary>Removes bytes that are due.</summary>
+    internal void Remove(int count)
+    {
+        _dueBytes -= count;
+        Length -= count;
+    }
+}

@@ -1,0 +1,128 @@
+using Dcp.Net;
+
+namespace Dcp.Tests.Net.Faults;
+
+/// <summary>
+/// The output side of a <see cref="FaultConnection"/>: a queue that delays output, and then stalls, ends or cuts the
+/// connection.
+/// </summary>
+internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action cut)
+{
+    private const int TurnsToCut = 16;
+
+    private readonly DelayQueue _delays = new();
+    private OutputQueue _waiting;
+    private long _passed;
+    private long? _stalledUntil;
+    private bool _isEndRequested;
+    private bool _cutting;
+
+    /// <summary>The number of bytes in the queue.</summary>
+    internal long Waiting => _waiting.Length;
+
+    /// <summary>The next time after <paramref name="now"/> at which something may change, or never.</summary>
+    internal long NextDue(long now) =>
+        _stalledUntil is { } until && until > now ? until : _delays.NextDue ?? long.MaxValue;
+
+    /// <summary>Accepts bytes. 0 if the queue is full or the reader accepts none.</summary>
+    internal int Accept(Reactor reactor, ReadOnlySpan<byte> bytes, long now)
+    {
+        if (plan.OutputDelay <= TimeSpan.Zero)
+            return Forward(reactor, bytes, now);
+        var taken = (int)Math.Min(bytes.Length, Connection.HighWaterMark - _waiting.Length);
+        if (taken <= 0)
+            return 0;
+        _waiting.Write(bytes[..taken], reactor.Blocks);
+        _delays.Add(now + reactor.ToTicks(plan.OutputDelay), taken);
+        return taken;
+    }
+
+    /// <summary>Passes on output that has waited long enough.</summary>
+    internal void FlushDue(Reactor reactor, long now)
+    {
+        for (var due = _delays.GetDueBytes(now); due > 0; due = _delays.GetDueBytes(now))
+        {
+            var head = _waiting.Head!.WrittenSpan;
+            var passed = Forward(reactor, head[..Math.Min(head.Length, due)], now);
+            if (passed == 0)
+                break;
+            _waiting.OnSent(passed, reactor.Blocks);
+            _delays.Remove(passed);
+        }
+
+        if (_isEndRequested && _waiting.IsEmpty)
+            inner.ShutdownOutput();
+    }
+
+    /// <summary>Ends the output once the queue is empty.</summary>
+    internal void End()
+    {
+        _isEndRequested = true;
+        if (_waiting.IsEmpty)
+            inner.ShutdownOutput();
+    }
+
+    /// <summary>Drops the waiting output.</summary>
+    internal void Drop(Reactor reactor)
+    {
+        _delays.GetDueBytes(long.MaxValue);
+        _delays.Remove(_delays.Length);
+        _waiting.Clear(reactor.Blocks);
+    }
+
+    private int Forward(Reactor reactor, ReadOnlySpan<byte> bytes, long now)
+    {
+        if (IsEnded)
+        {
+            inner.ShutdownOutput();
+            return bytes.Length;
+        }
+
+        if (_cutting || IsStalled(reactor, now) || inner.IsCongested)
+            return 0;
+        var limit = Math.Min(
+            BytesUntilStall,
+            Math.Min(BytesUntil(plan.EndOutputAfter), BytesUntil(plan.CutAfterOutput))
+        );
+        var count = (int)Math.Min(bytes.Length, limit);
+        inner.Write(bytes[..count]);
+        inner.Flush();
+        _passed += count;
+        if (IsEnded)
+            inner.ShutdownOutput(); // Directly, not with the next write.
+        if (BytesUntil(plan.CutAfterOutput) == 0)
+        {
+            _cutting = true;
+            CutWhenSent(reactor, TurnsToCut);
+        }
+
+        return count;
+    }
+
+    private bool IsEnded => BytesUntil(plan.EndOutputAfter) == 0;
+
+    private long BytesUntilStall => _stalledUntil is null ? BytesUntil(plan.StallOutputAfter) : long.MaxValue;
+
+    private long BytesUntil(long? limit) => limit is { } bytes ? Math.Max(0, bytes - _passed) : long.MaxValue;
+
+    private bool IsStalled(Reactor reactor, long now)
+    {
+        if (plan.StallOutputAfter is null || _passed < plan.StallOutputAfter)
+            return false;
+        _stalledUntil ??= plan.StallFor < TimeSpan.Zero ? long.MaxValue : now + reactor.ToTicks(plan.StallFor);
+        return now < _stalledUntil;
+    }
+
+    /// <summary>
+    /// Cuts the connection after the passed bytes have left, or after a few turns. So the bytes before the cut usually
+    /// arrive, as on a real network.
+    /// </summary>
+    private void CutWhenSent(Reactor reactor, int turns) =>
+        reactor.Post(() =>
+        {
+            if (inner.UnsentBytes == 0 || turns == 0)
+                cut();
+            else
+                CutWhenSent(reactor, turns - 1);
+        });
+}

@@ -1,0 +1,389 @@
+using System.Collections.Concurrent;
+using Dcp.Server.Config;
+using Dcp.Server.PoolSizing;
+
+namespace Dcp.Tests.PoolSizing;
+
+/// <summary>
+/// The controller against a simulated database. The models are shapes, not measurements: see docs/pool-size.md.
+/// </summary>
+public sealed class SizeControllerTests
+{
+    private const double Length = 600;
+
+    private static readonly SizeBounds s_bounds = new(2, 256);
+
+    /// <summary>Further seeds of each case run with <c>./test --slow</c>.</summary>
+    private static readonly bool s_isSlow = Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is not null;
+
+    /// <summary>
+    /// Models of this project's workloads, by name: the transaction, and the additional cost of concurrent ones.
+    /// </summary>
+    private static readonly Dictionary<string, DatabaseModel> s_models = new()
+    {
+        ["flights"] = new DatabaseModel(0.004, 0.06, 0.004, Statements: 1, Think: 0, Pause: 0.1, Clients: 256),
+        ["flights with many conflicts"] = new DatabaseModel(
+            0.02,
+            0.08,
+            0.002,
+            Statements: 2,
+            Think: 0,
+            Pause: 0.1,
+            Clients: 512
+        ),
+        ["train events, text"] = new DatabaseModel(
+            0.008,
+            0.05,
+            0.0025,
+            Statements: 4,
+            Think: 0.02,
+            Pause: 0.1,
+            Clients: 128
+        ),
+        ["train events, JSONB"] = new DatabaseModel(
+            0.03,
+            0.05,
+            0.001,
+            Statements: 4,
+            Think: 0.03,
+            Pause: 0.1,
+            Clients: 256
+        ),
+        ["train events, slow commits"] = new DatabaseModel(
+            0.05,
+            0.02,
+            0.0003,
+            Statements: 3,
+            Think: 0.02,
+            Pause: 0.01,
+            Clients: 128
+        ),
+        ["two cores"] = new DatabaseModel(0.01, 0.3, 0.03, Statements: 1, Think: 0, Pause: 0.1, Clients: 200),
+        ["a large cluster"] = new DatabaseModel(
+            0.02,
+            0.005,
+            0.00012,
+            Statements: 1,
+            Think: 0,
+            Pause: 0.1,
+            Clients: 1000
+        ),
+        ["a few long transactions"] = new DatabaseModel(
+            0.5,
+            0.05,
+            0.005,
+            Statements: 2,
+            Think: 0.1,
+            Pause: 1,
+            Clients: 100
+        ),
+    };
+
+    private static readonly ConcurrentDictionary<DatabaseModel, int> s_best = new();
+
+    /// <summary>Several tests compare with the same run of a fixed size, or look at the same search.</summary>
+    private static readonly ConcurrentDictionary<(DatabaseModel, int Seed, int Size), long> s_completed = new();
+    private static readonly ConcurrentDictionary<(string Model, int Seed), Search> s_searches = new();
+
+    public static TheoryData<string> Models => [.. s_models.Keys];
+
+    public static TheoryData<string, int> Runs
+    {
+        get
+        {
+            TheoryData<string, int> runs = [];
+            foreach (var model in s_models.Keys)
+            {
+                for (var seed = 1; seed <= (s_isSlow ? 3 : 1); seed++)
+                    runs.Add(model, seed);
+            }
+
+            return runs;
+        }
+    }
+
+    /// <summary>Models, how much and for how long they swing, and the least part of the best that is enough.</summary>
+    public static TheoryData<string, double, double, double, int> NoiseCases
+    {
+        get
+        {
+            TheoryData<string, double, double, double, int> runs = [];
+            foreach (
+                var (model, noise, noiseSeconds, min) in (ValueTuple<string, double, double, double>[])
+                    [
+                        ("flights", 0.2, 2, 0.88),
+                        ("flights", 0.2, 12, 0.88),
+                        ("flights", 0.4, 12, 0.85),
+                        ("train events, text", 0.2, 2, 0.88),
+                        ("train events, text", 0.2, 12, 0.88),
+                        ("two cores", 0.2, 2, 0.88),
+                        ("two cores", 0.4, 2, 0.85),
+                        ("two cores", 0.4, 12, 0.85),
+                    ]
+            )
+            {
+                for (var seed = 1; seed <= (s_isSlow ? 6 : 2); seed++)
+                    runs.Add(model, noise, noiseSeconds, min, seed);
+            }
+
+            return runs;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Runs))]
+    public void Throughput_beats_half_and_double_the_best_size_and_is_near_the_best(string model, int seed)
+    {
+        var database = s_models[model];
+        var best = GetBestSize(database);
+
+        // Its search from the start on is included.
+        var done = GetSearch(model, seed).Completed;
+
+        Assert.True(done > Completed(database, seed, Math.Max(1, best / 2)), $"half of {best} does as much");
+        Assert.True(done > Completed(database, seed, best * 2), $"double of {best} does as much");
+        Assert.True(done > 0.93 * Completed(database, seed, best), $"{done} is not near to what {best} does");
+    }
+
+    [Theory]
+    [MemberData(nameof(Runs))]
+    public void The_size_converges_and_does_not_oscillate(string model, int seed)
+    {
+        var sizes = GetSearch(model, seed).Sizes;
+
+        var late = sizes.Skip(sizes.Length / 2).ToArray();
+        var mean = late.Average();
+        // Its own probes, 15 % up and down, are the most of it; a size of a few servers cannot be closer than one.
+        Assert.All(late, size => Assert.InRange(size, (mean * 0.7) - 1.5, (mean * 1.3) + 1.5));
+        Assert.True(mean <= GetBestSize(s_models[model]) * 1.25, $"{mean:0} is far above the best");
+    }
+
+    [Theory]
+    [MemberData(nameof(Runs))]
+    public void The_size_follows_a_database_that_loses_a_node_and_gets_it_back(string model, int seed)
+    {
+        var whole = s_models[model];
+        var reduced = whole with { Speed = 2.0 / 3 };
+        var (done, _, loop, controller) = GetSearch(model, seed);
+        Assert.True(done > 0.9 * Completed(whole, seed, GetBestSize(whole)));
+        foreach (var state in new[] { reduced, whole })
+        {
+            var before = loop.Completed;
+            loop.Change(state);
+            loop.Run(Length, controller);
+            Assert.True(loop.Completed - before > 0.9 * Completed(state, seed, GetBestSize(state)));
+        }
+    }
+
+    /// <summary>
+    /// If the best size is far above the initial one, and few transactions end per second, growing must not wait for
+    /// stats that do not influence it.
+    /// </summary>
+    [Theory]
+    [MemberData(nameof(Models))]
+    public void The_first_15_seconds_reach_80_percent_of_the_best_throughput(string model)
+    {
+        const double seconds = 15;
+        var database = s_models[model];
+        double part = 0;
+        for (var seed = 1; seed <= 6; seed++)
+        {
+            var best = new ClosedLoop(database, seed).Run(seconds, null, GetBestSize(database)).Completed;
+            part +=
+                (double)new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).Completed / best / 6;
+        }
+
+        Assert.True(part > 0.8, $"{part:0.00} of what {GetBestSize(database)} does");
+    }
+
+    /// <summary>
+    /// If the best size is far below a usual one, the controller must not take minutes to reach it, although an
+    /// overloaded database also makes measurements slow.
+    /// </summary>
+    [Theory]
+    [InlineData("flights")]
+    [InlineData("flights with many conflicts")]
+    [InlineData("train events, text")]
+    [InlineData("two cores")]
+    public void The_size_converges_within_45_seconds(string model)
+    {
+        const double seconds = 45;
+        var database = s_models[model];
+        for (var seed = 1; seed <= 6; seed++)
+        {
+            var best = new ClosedLoop(database, seed).Run(seconds, null, GetBestSize(database)).Completed;
+            Assert.True(
+                new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).Completed > 0.88 * best,
+                $"seed {seed}"
+            );
+        }
+    }
+
+    /// <summary>
+    /// On a host that others use too, throughput goes up and down by a fifth, and by two fifths, from one moment to the
+    /// next or over a dozen seconds.
+    /// </summary>
+    [Theory]
+    [MemberData(nameof(NoiseCases))]
+    public void A_noisy_database_does_not_mislead_the_controller(
+        string model,
+        double noise,
+        double noiseSeconds,
+        double min,
+        int seed
+    )
+    {
+        var database = s_models[model] with { Noise = noise, NoiseSeconds = noiseSeconds };
+        var best = new ClosedLoop(database, seed).Run(Length, null, GetBestSize(s_models[model])).Completed;
+        var done = new ClosedLoop(database, seed).Run(Length, new SizeController(s_bounds)).Completed;
+        Assert.True(done > min * best, $"{(double)done / best:0.00} of what {GetBestSize(s_models[model])} does");
+    }
+
+    [Fact]
+    public void A_size_that_is_no_limit_stays()
+    {
+        SizeController controller = new(s_bounds);
+        ClosedLoop loop = new(s_models["flights"] with { Clients = 5, Pause = 1 }, 1);
+        loop.Run(Length, controller);
+
+        Assert.Equal((s_bounds.InitialSize, SizePhase.Growing), (controller.Size, controller.Phase));
+    }
+
+    [Fact]
+    public void A_growing_pool_measures_its_elasticity()
+    {
+        SizeController controller = new(s_bounds);
+        ClosedLoop loop = new(s_models["a large cluster"], 1);
+        for (var i = 0; i < 20 && controller.Size < 4 * s_bounds.InitialSize; i++)
+            loop.Run(1, controller);
+
+        Assert.Equal(SizePhase.Growing, controller.Phase);
+        Assert.InRange(controller.Elasticity, 0.3, 1);
+    }
+
+    [Fact]
+    public void After_an_idle_period_the_size_continues_where_it_was()
+    {
+        var busy = s_models["flights"];
+        SizeController controller = new(s_bounds);
+        ClosedLoop loop = new(busy, 1);
+        loop.Run(Length, controller);
+        var found = controller.Center;
+        loop.Change(busy with { Pause = 60 });
+        loop.Run(Length, controller);
+        Assert.Equal(SizePhase.Unused, controller.Phase);
+        Assert.InRange(controller.Center, found * 0.7, found * 1.5);
+    }
+
+    [Fact]
+    public void The_databases_own_load_counts_more_than_throughput()
+    {
+        SizeController controller = new(s_bounds);
+        ClosedLoop loop = new(s_models["a large cluster"], 1);
+        loop.Run(Length, controller);
+        var found = controller.Center;
+        Assert.True(found > 50);
+
+        // Overloaded whenever there are more than 30.
+        loop.Run(Length, controller, pressure: () => controller.Size / 30.0);
+
+        Assert.InRange(loop.Sizes[^300..].Average(), 15, 30);
+        loop.Run(Length, controller);
+        Assert.True(controller.Center > 45, "comes back when the database is well");
+    }
+
+    [Fact]
+    public void Near_overload_the_pool_does_not_grow()
+    {
+        SizeController controller = new(s_bounds);
+        ClosedLoop loop = new(s_models["a large cluster"], 1);
+        loop.Run(Length, controller, pressure: () => 0.8);
+
+        Assert.InRange(controller.Center, 2, s_bounds.InitialSize);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 3)]
+    [InlineData(2, 3)]
+    [InlineData(4, 9)]
+    public void Bounds_hold_at_every_moment(int min, int max)
+    {
+        SizeController controller = new(new SizeBounds(min, max));
+        ClosedLoop loop = new(s_models["flights"], 1);
+        loop.Run(120, controller);
+
+        Assert.All(loop.Sizes, size => Assert.InRange(size, min, max));
+        Assert.InRange(controller.MaxProbedSize, min, max);
+    }
+
+    [Fact]
+    public void Other_bounds_leave_the_size_where_they_can()
+    {
+        SizeController controller = new(s_bounds);
+        ClosedLoop loop = new(s_models["train events, text"], 1);
+        loop.Run(Length, controller);
+        var found = controller.Center;
+        controller.SetBounds(new SizeBounds(1, 300));
+        Assert.Equal(found, controller.Center);
+        controller.SetBounds(new SizeBounds(1, 5));
+        Assert.Equal(5, controller.Center);
+        loop.Run(60, controller);
+        Assert.InRange(controller.Size, 1, 5);
+    }
+
+    [Fact]
+    public void A_database_that_does_nothing_any_more_is_no_reason_to_fail()
+    {
+        SizeController controller = new(s_bounds);
+        for (var i = 0; i < 1000; i++)
+            Assert.InRange(
+                controller.AddSample(new SizeSample(1.0 / 3, 0, 0, HasWaiters: true)),
+                s_bounds.Min,
+                s_bounds.Max
+            );
+    }
+
+    private static long Completed(DatabaseModel database, int seed, int size) =>
+        s_completed.GetOrAdd((database, seed, size), static run =>
+            new ClosedLoop(run.Item1, run.Seed).Run(Length, null, run.Size).Completed
+        );
+
+    private static Search GetSearch(string model, int seed) =>
+        s_searches.GetOrAdd((model, seed), static run => Search.Run(s_models[run.Model], run.Seed));
+
+    /// <summary>Of sizes 12 % apart the one that does most, by a seed that no run has.</summary>
+    private static int GetBestSize(DatabaseModel database) => s_best.GetOrAdd(database, FindBest);
+
+    private static int FindBest(DatabaseModel database)
+    {
+        var best = 1;
+        long max = 0;
+        for (double size = 1; size <= s_bounds.Max; size = Math.Max(size + 1, size * 1.12))
+        {
+            var done = new ClosedLoop(database, 99).Run(Length / 10, null, (int)size).Completed;
+            // Beyond its peak it only does less and less.
+            if (done < 0.7 * max)
+                break;
+            if (done <= max)
+                continue;
+            max = done;
+            best = (int)size;
+        }
+
+        return best;
+    }
+
+    /// <summary>
+    /// The first ten minutes of a controller. One test for each model and seed continues from there.
+    /// </summary>
+    private sealed record Search(long Completed, int[] Sizes, ClosedLoop Loop, SizeController Controller)
+    {
+        internal static Search Run(DatabaseModel database, int seed)
+        {
+            SizeController controller = new(s_bounds);
+            var loop = new ClosedLoop(database, seed).Run(Length, controller);
+            return new Search(loop.Completed, [.. loop.Sizes], loop, controller);
+        }
+    }
+}

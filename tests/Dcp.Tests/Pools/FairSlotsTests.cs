@@ -1,0 +1,151 @@
+using CsCheck;
+using Dcp.Server.Pools;
+
+namespace Dcp.Tests.Pools;
+
+public sealed class FairSlotsTests
+{
+    private const long Memory = 10;
+
+    [Theory]
+    [InlineData(300, 50, 60, 2)]
+    [InlineData(300, 100, 60, 5)]
+    [InlineData(100, 50, 60, 1)]
+    [InlineData(60, 50, 60, 0)]
+    [InlineData(300, 0, 60, 0)]
+    [InlineData(300, 50, 0, 0)]
+    public void The_guarantee_is_a_part_of_an_even_share(int limit, int percent, int owners, int guaranteed) =>
+        Assert.Equal(guaranteed, FairSlots<int>.ComputeGuarantee(limit, percent, owners));
+
+    [Fact]
+    public void A_single_owner_gets_all_slots_not_reserved_for_others()
+    {
+        var slots = Create(limit: 10, owners: 4, guaranteed: 1);
+
+        Assert.Equal(7, Fill(slots, 0, 100));
+        Assert.Equal(7, slots.GetMax(0));
+        Assert.True(slots.TryAcquire(1, 0));
+        Assert.False(slots.TryAcquire(1, 0));
+    }
+
+    [Fact]
+    public void An_owner_with_more_waits_for_one_with_fewer_that_was_rejected()
+    {
+        var slots = Create(limit: 10, owners: 0, guaranteed: 0);
+        Fill(slots, 0, 9);
+        Fill(slots, 1, 1);
+        Assert.False(slots.TryAcquire(1, 0));
+        slots.MarkWaiting(1, 0);
+        Assert.True(slots.TryFindVictim(1, 0, out var lender));
+        Assert.Equal(0, lender);
+        Assert.False(slots.TryFindVictim(1, Memory - 1, out _));
+
+        slots.Release(0);
+        Assert.False(slots.TryAcquire(0, 1));
+        Assert.Equal([1], slots.FindWaiting(1));
+        Assert.True(slots.TryAcquire(1, 1));
+        Assert.Empty(slots.FindWaiting(1));
+
+        slots.MarkWaiting(1, 2);
+        slots.Release(0);
+        Assert.True(slots.TryAcquire(0, 2 + Memory), "an owner that asks no more is forgotten");
+    }
+
+    [Fact]
+    public void No_schedule_exceeds_the_limit_or_takes_a_guaranteed_slot_away() =>
+        Gen.Select(
+                Gen.Int[1, 40],
+                Gen.Int[0, 100],
+                Gen.Int[1, 8],
+                Gen.Select(Gen.Int[0, 9], Gen.Int[0, 3]).Array[0, 200]
+            )
+            .Seeded()
+            .Sample(
+                (limit, percent, owners, operations) =>
+                {
+                    var guaranteed = FairSlots<int>.ComputeGuarantee(limit, percent, owners);
+                    var slots = Create(limit, owners, guaranteed);
+                    var counts = new int[10];
+                    var now = 0L;
+                    foreach (var (owner, operation) in operations)
+                    {
+                        now++;
+                        if (operation == 0 && counts[owner] > 0)
+                        {
+                            slots.Release(owner);
+                            counts[owner]--;
+                        }
+                        else if (operation == 1)
+                        {
+                            slots.MarkWaiting(owner, now);
+                        }
+                        else
+                        {
+                            var isGuaranteed = owner < owners && counts[owner] < guaranteed;
+                            var isAcquired = slots.TryAcquire(owner, now);
+                            Assert.True(isAcquired || !isGuaranteed, "a guaranteed place was refused");
+                            counts[owner] += isAcquired ? 1 : 0;
+                        }
+
+                        var reserved = Enumerable.Range(0, owners).Sum(one => Math.Max(0, guaranteed - counts[one]));
+                        Assert.True(counts.Sum() + reserved <= limit, "places that are kept were given away");
+                        Assert.Equal(counts[owner], slots.GetCount(owner));
+                    }
+                }
+            );
+
+    [Fact]
+    public void Owners_that_want_more_end_with_the_same_number_each() =>
+        Gen.Select(Gen.Int[1, 40], Gen.Int[0, 100], Gen.Int[0, 60].Array[1, 8])
+            .Seeded()
+            .Sample(
+                (limit, percent, demand) =>
+                {
+                    var guaranteed = FairSlots<int>.ComputeGuarantee(limit, percent, demand.Length);
+                    var slots = Create(limit, demand.Length, guaranteed);
+                    for (var round = 0; round < 200; round++)
+                    {
+                        var now = round * (Memory / 2);
+                        for (var owner = 0; owner < demand.Length; owner++)
+                            Work(slots, owner, demand[owner], now);
+                    }
+
+                    int[] counts = [.. Enumerable.Range(0, demand.Length).Select(slots.GetCount)];
+                    for (var owner = 0; owner < demand.Length; owner++)
+                    {
+                        if (counts[owner] == demand[owner])
+                            continue;
+                        Assert.All(counts, count => Assert.True(count <= Math.Max(counts[owner] + 1, guaranteed)));
+                        Assert.Equal(limit, counts.Sum() + counts.Sum(count => Math.Max(0, guaranteed - count)));
+                    }
+                }
+            );
+
+    /// <summary>Takes the wanted places, and asks another owner to return one if none is free.</summary>
+    private static void Work(FairSlots<int> slots, int owner, int demand, long now)
+    {
+        while (slots.GetCount(owner) < demand)
+        {
+            if (slots.TryAcquire(owner, now))
+                continue;
+            slots.MarkWaiting(owner, now);
+            if (slots.TryFindVictim(owner, now, out var lender))
+                slots.Release(lender);
+            if (!slots.TryAcquire(owner, now))
+                return;
+        }
+    }
+
+    private static FairSlots<int> Create(int limit, int owners, int guaranteed)
+    {
+        FairSlots<int> slots = new(new ConnectionLimit(limit), Memory, owner => owner < owners);
+        slots.Configure(owners, guaranteed);
+        return slots;
+    }
+
+    private static int Fill(FairSlots<int> slots, int owner, int demand)
+    {
+        while (slots.GetCount(owner) < demand && slots.TryAcquire(owner, 0)) { }
+        return slots.GetCount(owner);
+    }
+}

@@ -1,0 +1,588 @@
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+
+namespace Dcp.Tests.Pools;
+
+/// <summary>The rules by which a pool gives out, opens, checks and closes servers.</summary>
+public sealed class PoolSchedulerTests
+{
+    private static readonly PoolerSettings s_poolOfTwo = PoolerSettings.Default with
+    {
+        DefaultPoolSize = 2,
+        ServerCheckDelay = TimeSpan.Zero,
+        ServerCheckQuery = "",
+    };
+    private static readonly ServerLoginFailure s_wrongPassword = new(
+        new PoolError("28P01", "wrong password"),
+        IsRejected: true
+    );
+    private static readonly ServerLoginFailure s_unreachable = new(
+        new PoolError("08006", "nobody there"),
+        false,
+        IsUnreachable: true
+    );
+
+    [Fact]
+    public void A_client_gets_the_server_that_was_used_last()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var servers = pool.OpenIdleServers(2);
+
+        Assert.Same(servers[1], pool.Acquire(FakePool.CreateWaiter()).Server);
+        Assert.Same(servers[0], pool.Acquire(FakePool.CreateWaiter()).Server);
+    }
+
+    [Fact]
+    public void Round_robin_takes_the_server_that_has_been_idle_longest()
+    {
+        FakePool pool = new(s_poolOfTwo with { ServerRoundRobin = true });
+        var servers = pool.OpenIdleServers(2);
+
+        Assert.Same(servers[0], pool.Acquire(FakePool.CreateWaiter()).Server);
+    }
+
+    [Fact]
+    public void A_server_of_the_client_s_own_reactor_comes_first()
+    {
+        FakePool pool = new(s_poolOfTwo, reactors: 2);
+        var (local, remote) = (pool.OpenServer(), pool.OpenServer());
+        pool.Release(local, 0);
+        pool.Release(remote, 1);
+
+        Assert.Same(local, pool.Acquire(FakePool.CreateWaiter(home: 0)).Server);
+        Assert.Same(remote, pool.Acquire(FakePool.CreateWaiter(home: 0)).Server);
+    }
+
+    [Fact]
+    public void Round_robin_takes_the_servers_of_all_reactors_in_turn()
+    {
+        FakePool pool = new(s_poolOfTwo with { ServerRoundRobin = true }, reactors: 2);
+        var (local, remote) = (pool.OpenServer(), pool.OpenServer());
+        pool.Release(remote, 1);
+        pool.Release(local, 0);
+
+        Assert.Same(remote, pool.Acquire(FakePool.CreateWaiter(home: 0)).Server);
+    }
+
+    [Fact]
+    public void A_released_server_goes_to_the_client_that_has_waited_longest()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        var server = pool.OpenServer();
+        var (first, second) = (FakePool.CreateWaiter(), FakePool.CreateWaiter());
+        Assert.Equal(PoolReason.Full, pool.Acquire(first).Reason);
+        pool.Acquire(second);
+
+        Assert.Same(first, pool.Release(server).Client);
+        Assert.Same(second, pool.Release(server).Client);
+        Assert.Equal(PoolAction.MakeIdle, pool.Release(server).Action);
+    }
+
+    [Fact]
+    public void A_server_prefers_its_own_reactor_within_a_bound()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 }, reactors: 2);
+        var server = pool.OpenServer();
+        var remoteClient = FakePool.CreateWaiter(home: 1);
+        Waiter[] local = [.. Enumerable.Range(0, 4).Select(_ => FakePool.CreateWaiter(home: 0))];
+        pool.Acquire(remoteClient);
+        foreach (var client in local)
+            pool.Acquire(client);
+
+        Waiter?[] order = [.. Enumerable.Range(0, 5).Select(_ => pool.Release(server).Client)];
+
+        Assert.Equal([local[0], local[1], local[2], remoteClient, local[3]], order);
+    }
+
+    [Fact]
+    public void A_client_that_gives_up_leaves_no_hole_in_the_queue()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        var server = pool.OpenServer();
+        Waiter[] clients = [.. Enumerable.Range(0, 3).Select(_ => FakePool.CreateWaiter())];
+        foreach (var client in clients)
+            pool.Acquire(client);
+
+        Assert.True(pool.State.RemoveWaiter(clients[1]));
+        Assert.False(pool.State.RemoveWaiter(clients[1]));
+
+        Assert.Same(clients[0], pool.Release(server).Client);
+        Assert.Same(clients[2], pool.Release(server).Client);
+    }
+
+    [Fact]
+    public void A_client_whose_server_died_in_transit_is_the_first_again()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        var server = pool.OpenServer();
+        var (first, second) = (FakePool.CreateWaiter(), FakePool.CreateWaiter());
+        pool.Acquire(first);
+        pool.Acquire(second);
+        pool.Release(server);
+        pool.Close(server);
+        pool.State.Requeue(first);
+
+        var next = pool.Next();
+        pool.State.OnLoggedIn(next.Server!);
+
+        Assert.Same(first, pool.Release(next.Server!).Client);
+    }
+
+    [Fact]
+    public void Only_as_many_servers_are_opened_as_clients_wait()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 10 });
+        pool.OpenIdleServers(1);
+        pool.Acquire(FakePool.CreateWaiter());
+
+        Assert.Equal(PoolAction.Open, pool.Acquire(FakePool.CreateWaiter()).Action);
+        Assert.Equal(PoolReason.EnoughPending, pool.Next(withMinimum: false).Reason);
+    }
+
+    [Fact]
+    public void The_first_login_runs_alone_and_then_four_run_in_parallel()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 10 });
+        var first = pool.Acquire(FakePool.CreateWaiter());
+        for (var i = 0; i < 9; i++)
+            Assert.Equal(PoolReason.LoginBackoff, pool.Acquire(FakePool.CreateWaiter()).Reason);
+        pool.State.OnLoggedIn(first.Server!);
+        pool.Release(first.Server!);
+
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal(PoolAction.Open, pool.Next().Action));
+        Assert.Equal(PoolReason.LoginBackoff, pool.Next().Reason);
+    }
+
+    [Fact]
+    public void The_reserve_is_for_a_client_that_has_waited_for_long()
+    {
+        FakePool pool = new(
+            s_poolOfTwo with
+            {
+                DefaultPoolSize = 1,
+                ReservePoolSize = 1,
+                ReservePoolTimeout = TimeSpan.FromSeconds(3),
+            }
+        );
+        pool.OpenServer();
+        pool.Acquire(FakePool.CreateWaiter());
+        pool.Acquire(FakePool.CreateWaiter());
+        pool.Now += 2999;
+        Assert.Equal(PoolReason.Full, pool.Next(withMinimum: false).Reason);
+        pool.Now++;
+
+        var opened = pool.Next();
+        Assert.Equal((PoolAction.Open, PoolReason.UsingReserve), (opened.Action, opened.Reason));
+        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+    }
+
+    [Fact]
+    public void A_reserve_server_is_closed_when_no_client_waits()
+    {
+        FakePool pool = new(
+            s_poolOfTwo with
+            {
+                DefaultPoolSize = 1,
+                ReservePoolSize = 1,
+                ReservePoolTimeout = TimeSpan.FromTicks(1),
+            }
+        );
+        var (first, second) = (pool.OpenServer(), pool.OpenServer());
+
+        var closing = pool.Release(first);
+
+        Assert.Equal(PoolReason.AboveSize, closing.Reason);
+        pool.Close(closing);
+        Assert.Equal(PoolAction.MakeIdle, pool.Release(second).Action);
+    }
+
+    [Fact]
+    public void The_minimum_is_kept_and_idleness_does_not_go_below_it()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 5 }) { MinServers = 2 };
+        var servers = pool.OpenIdleServers(1);
+        Assert.Equal(PoolAction.Wait, pool.Next(withMinimum: false).Action);
+        var opened = pool.Next();
+        Assert.Equal((PoolAction.Open, PoolReason.BelowMinimum), (opened.Action, opened.Reason));
+        pool.State.OnLoggedIn(opened.Server!);
+        pool.Release(opened.Server!);
+        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        pool.Now += 700_000;
+        Assert.Empty(pool.OnHeartbeat());
+
+        pool.MinServers = 1;
+
+        var closing = Assert.Single(pool.OnHeartbeat());
+        Assert.Equal((servers[0], PoolReason.IdleTimeout), (closing.Server, closing.Reason));
+    }
+
+    [Fact]
+    public void The_minimum_evicts_no_server()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 5 }) { MinServers = 3 };
+        pool.OpenIdleServers(2);
+        pool.Budget.Max = 2;
+
+        var decision = pool.Next();
+
+        Assert.Equal((PoolAction.Wait, PoolReason.SharedLimitReached), (decision.Action, decision.Reason));
+        Assert.Equal(2, pool.State.CountInState(ServerState.Idle));
+    }
+
+    [Fact]
+    public void A_server_closed_directly_after_its_login_is_replaced_after_a_pause()
+    {
+        FakePool pool = new(s_poolOfTwo) { MinServers = 1 };
+        var server = Assert.Single(pool.OpenIdleServers(1));
+        var lost = pool.State.OnIdleServerLost(server, "gone", pool.Now);
+        pool.Close(lost);
+        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        pool.Now += (long)lost.RetryDelay.TotalMilliseconds;
+
+        Assert.Equal(PoolReason.BelowMinimum, pool.Next().Reason);
+    }
+
+    [Fact]
+    public void Servers_of_one_age_are_closed_one_after_another()
+    {
+        FakePool pool = new(
+            s_poolOfTwo with
+            {
+                DefaultPoolSize = 10,
+                ServerLifetime = TimeSpan.FromSeconds(100),
+                ServerIdleTimeout = TimeSpan.Zero,
+            }
+        );
+        pool.OpenIdleServers(10);
+        pool.Now += 99_999;
+        Assert.Empty(pool.OnHeartbeat());
+        pool.Now++;
+        Assert.Equal(PoolReason.LifetimeExpired, Assert.Single(pool.OnHeartbeat()).Reason);
+        pool.Now += 9_999;
+        Assert.Empty(pool.OnHeartbeat());
+        pool.Now++;
+
+        Assert.Single(pool.OnHeartbeat());
+    }
+
+    [Fact]
+    public void Jitter_closes_servers_earlier_and_not_together()
+    {
+        PooledServer[] servers = [.. Enumerable.Range(1, 100).Select(id => new FakeServer { Id = id })];
+        var shares = servers.Select(server => server.GetJitteredLifetime(1000, jitter: 20)).Order().ToArray();
+
+        Assert.All(shares, share => Assert.InRange(share, 800, 1000));
+        Assert.All(shares.Zip(shares.Skip(1)), pair => Assert.InRange(pair.Second - pair.First, 0, 5));
+    }
+
+    [Fact]
+    public void With_a_lifetime_of_0_a_server_that_has_served_is_closed()
+    {
+        FakePool pool = new(s_poolOfTwo with { ServerLifetime = TimeSpan.Zero });
+        var server = Assert.Single(pool.OpenIdleServers(1));
+        pool.Acquire(FakePool.CreateWaiter());
+        server.HasServed = true;
+
+        Assert.Equal(PoolReason.LifetimeExpired, pool.Release(server).Reason);
+    }
+
+    [Fact]
+    public void A_server_that_was_idle_for_long_is_checked_before_a_client_gets_it()
+    {
+        FakePool pool = new(
+            s_poolOfTwo with
+            {
+                ServerCheckQuery = "<empty>",
+                ServerCheckDelay = TimeSpan.FromSeconds(30),
+            }
+        );
+        var server = Assert.Single(pool.OpenIdleServers(1));
+        pool.Now += 30_000;
+        Assert.Equal(1, pool.State.CountNeedingCheck(pool.Now));
+        var client = FakePool.CreateWaiter();
+
+        var check = pool.Acquire(client);
+
+        Assert.Equal((PoolAction.Check, server), (check.Action, check.Server));
+        Assert.Equal(PoolReason.EnoughPending, pool.Next(withMinimum: false).Reason);
+        Assert.Same(client, pool.Release(server).Client);
+    }
+
+    [Fact]
+    public void A_server_that_fails_its_check_is_replaced()
+    {
+        FakePool pool = new(s_poolOfTwo with { ServerCheckQuery = "<empty>" });
+        var server = Assert.Single(pool.OpenIdleServers(1));
+        Assert.Equal(PoolAction.Check, pool.Acquire(FakePool.CreateWaiter()).Action);
+
+        pool.Close(server);
+
+        Assert.Equal(PoolAction.Open, pool.Next().Action);
+    }
+
+    [Fact]
+    public void Reaching_a_shared_limit_evicts_servers_of_other_pools()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        pool.Budget.Max = 1;
+        pool.OpenServer();
+
+        var decision = pool.Acquire(FakePool.CreateWaiter());
+
+        Assert.Equal((PoolAction.Evict, pool.Budget), (decision.Action, decision.Limit));
+        pool.Budget.Max = 2;
+        Assert.Equal(PoolAction.Open, pool.Next().Action);
+        Assert.Equal(2, pool.Budget.Count);
+    }
+
+    [Fact]
+    public void Above_a_limit_of_all_nodes_a_server_that_is_released_is_closed()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var server = pool.OpenServer();
+        pool.IsLimitExceeded = true;
+
+        Assert.Equal(PoolReason.AboveShare, pool.Release(server).Reason);
+    }
+
+    [Fact]
+    public void Opening_servers_too_fast_causes_one_pause()
+    {
+        FakePool pool = new(s_poolOfTwo) { Pause = TimeSpan.FromMilliseconds(100) };
+        var firstDecision = pool.Acquire(FakePool.CreateWaiter());
+        var secondDecision = pool.Next();
+
+        Assert.Equal((PoolReason.RateLimited, pool.Pause), (firstDecision.Reason, firstDecision.RetryDelay));
+        Assert.Equal((PoolReason.RateLimited, TimeSpan.Zero), (secondDecision.Reason, secondDecision.RetryDelay));
+        pool.State.OnRetryDelayElapsed();
+        pool.Pause = TimeSpan.Zero;
+        Assert.Equal(PoolAction.Open, pool.Next().Action);
+    }
+
+    [Fact]
+    public void A_paused_pool_assigns_no_server_and_closes_released_ones()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var (busy, idle) = (pool.OpenServer(), pool.OpenServer());
+        pool.Release(idle);
+        pool.IsPaused = true;
+        Assert.Equal([idle], pool.State.MarkForClose(null, PoolReason.Paused));
+        pool.Close(idle);
+        Assert.Equal(PoolReason.Paused, pool.Acquire(FakePool.CreateWaiter()).Reason);
+        pool.Close(pool.Release(busy));
+
+        pool.IsPaused = false;
+
+        Assert.Equal(PoolAction.Open, pool.Next().Action);
+    }
+
+    [Fact]
+    public void Servers_leave_a_target_and_the_others_stay()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 4 });
+        var servers = pool.OpenIdleServers(4);
+        var target = CreateTarget();
+        servers[0].TargetState = servers[3].TargetState = target;
+        pool.Acquire(FakePool.CreateWaiter());
+
+        Assert.Equal([servers[0]], pool.State.MarkForClose(target, "target is down"));
+        Assert.Equal("target is down", pool.Release(servers[3]).Reason);
+        Assert.Equal(2, pool.State.CountInState(ServerState.Idle));
+    }
+
+    [Fact]
+    public void A_server_that_moves_to_another_target_is_opened_again()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var servers = pool.OpenIdleServers(2);
+        var target = CreateTarget();
+        servers[0].TargetState = servers[1].TargetState = target;
+        pool.Acquire(FakePool.CreateWaiter());
+
+        Assert.Same(servers[0], pool.State.RebalanceOne(target, onlyIdle: true)?.Server);
+        Assert.Null(pool.State.RebalanceOne(target, onlyIdle: true));
+        Assert.Equal(PoolAction.Wait, pool.State.RebalanceOne(target, onlyIdle: false)?.Action);
+        Assert.Null(pool.State.RebalanceOne(target, onlyIdle: false));
+        Assert.Equal(2, pool.State.CountRebalancing(target));
+
+        pool.Close(servers[0]);
+        var successor = pool.Next();
+        Assert.Equal((PoolAction.Open, PoolReason.Rebalanced), (successor.Action, successor.Reason));
+        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        Assert.Equal(PoolReason.Rebalanced, pool.Release(servers[1]).Reason);
+    }
+
+    [Fact]
+    public void A_smaller_automatic_size_keeps_servers_idle_while_clients_wait()
+    {
+        FakePool pool = new(
+            s_poolOfTwo with
+            {
+                PoolMode = PoolMode.Transaction,
+                DefaultPoolSize = PoolerSettings.Auto,
+                AutoPoolSizeMin = 1,
+                AutoPoolSizeMax = 60,
+            }
+        );
+        pool.State.SetAutoSize(3, 4);
+        PooledServer[] servers = [pool.OpenServer(), pool.OpenServer(), pool.OpenServer()];
+        pool.State.SetAutoSize(1, 4);
+        var client = FakePool.CreateWaiter();
+        Assert.Equal(PoolAction.Wait, pool.Acquire(client).Action);
+
+        Assert.Equal(PoolAction.MakeIdle, pool.Release(servers[0]).Action);
+        Assert.Equal(PoolAction.MakeIdle, pool.Release(servers[1]).Action);
+        Assert.Same(client, pool.Release(servers[2]).Client);
+        pool.Acquire(FakePool.CreateWaiter());
+        pool.State.SetAutoSize(2, 4);
+        Assert.Equal(PoolAction.Assign, pool.Next().Action);
+    }
+
+    [Fact]
+    public void After_failed_logins_the_pauses_double_up_to_a_limit()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var opened = pool.Acquire(FakePool.CreateWaiter());
+        foreach (var expected in (int[])[200, 400, 800, 1000, 1000])
+        {
+            var failed = pool.State.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
+            Assert.Equal((PoolAction.Wait, expected), (failed.Action, failed.RetryDelay.TotalMilliseconds));
+            pool.Close(opened.Server!);
+            pool.Now += expected - 1;
+            Assert.Equal(PoolReason.LoginBackoff, pool.Next().Reason);
+            pool.Now++;
+            opened = pool.Next();
+            Assert.Equal(PoolAction.Open, opened.Action);
+        }
+
+        pool.Close(opened.Server!);
+        pool.State.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
+        pool.State.ClearLoginFailure();
+        Assert.Equal(PoolAction.Open, pool.Next().Action);
+    }
+
+    [Fact]
+    public void A_rejected_login_fails_waiting_clients_unless_another_server_may_serve_them()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var server = pool.OpenServer();
+        var opened = pool.Acquire(FakePool.CreateWaiter());
+        Assert.Equal(
+            PoolAction.Wait,
+            pool.State.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
+        );
+        pool.Close(opened.Server!);
+        pool.Close(server);
+
+        Assert.Equal(
+            PoolAction.Fail,
+            pool.State.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
+        );
+        var login = FakePool.CreateWaiter(inLogin: true);
+        Assert.Equal(PoolAction.Fail, pool.Acquire(login).Action);
+        Assert.Contains("wrong password", login.Failure!.Message, StringComparison.Ordinal);
+        Assert.Equal(PoolAction.Wait, pool.Acquire(FakePool.CreateWaiter()).Action);
+        Assert.Equal(2, pool.State.RemoveWaiters(onlyInLogin: false).Count);
+    }
+
+    [Fact]
+    public void A_server_with_a_cancel_request_in_progress_waits_for_its_end()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        var server = pool.OpenServer();
+        var client = FakePool.CreateWaiter();
+        pool.Acquire(client);
+        server.PendingCancels = 1;
+        Assert.Equal(PoolAction.Wait, pool.Release(server).Action);
+        Assert.Equal(ServerState.BeingCanceled, server.State);
+
+        server.PendingCancels = 0;
+
+        Assert.Same(client, pool.Release(server).Client);
+    }
+
+    [Fact]
+    public void An_idle_server_is_closed_for_a_client_that_needs_a_dedicated_one()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var servers = pool.OpenIdleServers(2);
+        var client = FakePool.CreateWaiter(kind: ServerKind.Dedicated);
+
+        var closing = pool.Acquire(client);
+
+        Assert.Equal((servers[0], PoolReason.EvictedForSize), (closing.Server, closing.Reason));
+        Assert.Equal(PoolAction.Wait, pool.Next().Action);
+        pool.Close(closing);
+        Assert.Same(client, pool.Next().Client);
+    }
+
+    [Fact]
+    public void A_client_that_needs_a_dedicated_server_waits_its_turn_in_the_queue()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        var server = pool.OpenServer();
+        var (first, dedicated, last) = (
+            FakePool.CreateWaiter(),
+            FakePool.CreateWaiter(kind: ServerKind.Dedicated),
+            FakePool.CreateWaiter()
+        );
+        pool.Acquire(first);
+        pool.Acquire(dedicated);
+        pool.Acquire(last);
+        Assert.Same(first, pool.Release(server).Client);
+
+        pool.Close(pool.Release(server));
+
+        var opened = pool.Next();
+        Assert.Same(dedicated, opened.Client);
+        pool.State.OnLoggedIn(opened.Server!);
+        Assert.Equal(PoolReason.ClientLeft, pool.Release(opened.Server!).Reason);
+        pool.Close(opened.Server!);
+        Assert.Equal(PoolAction.Open, pool.Next().Action);
+    }
+
+    [Fact]
+    public void A_server_that_listens_does_not_count_under_the_size()
+    {
+        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        pool.OpenServer();
+        var listener = FakePool.CreateWaiter(kind: ServerKind.Listening);
+
+        var opened = pool.Acquire(listener);
+
+        Assert.Equal((PoolAction.Open, listener), (opened.Action, opened.Client));
+        Assert.Single(pool.State.Servers);
+        Assert.Single(pool.State.Listening);
+    }
+
+    [Fact]
+    public void An_invalid_server_state_transition_is_rejected()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        var server = Assert.Single(pool.OpenIdleServers(1));
+
+        Assert.Throws<InvalidOperationException>(() =>
+            pool.State.OnLoggedIn(pool.Acquire(FakePool.CreateWaiter()).Server!)
+        );
+        Assert.Equal(ServerState.Active, server.State);
+    }
+
+    [Fact]
+    public void A_pool_without_clients_and_servers_is_unused()
+    {
+        FakePool pool = new(s_poolOfTwo);
+        pool.State.OnHeartbeat(pool.Now, hasClients: true);
+        Assert.Null(pool.State.UnusedSince);
+        pool.State.OnHeartbeat(pool.Now, hasClients: false);
+        pool.State.OnHeartbeat(pool.Now + 5, hasClients: false);
+        Assert.Equal(pool.Now, pool.State.UnusedSince);
+
+        pool.State.Touch();
+
+        Assert.Null(pool.State.UnusedSince);
+    }
+
+    private static TargetState CreateTarget() =>
+        new(new TargetEntry { Name = "one", Target = new Target("one", 5432) }, null, TimeProvider.System);
+}

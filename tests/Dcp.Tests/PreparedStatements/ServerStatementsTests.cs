@@ -1,0 +1,49 @@
+using Dcp.Server.PreparedStatements;
+
+namespace Dcp.Tests.PreparedStatements;
+
+public sealed class ServerStatementsTests
+{
+    private readonly ServerStatements _server = new();
+    private readonly ClientStatements _client = new(1);
+
+    [Fact]
+    public void After_a_Parse_that_has_failed_it_is_not_known_which_unnamed_statement_a_server_has()
+    {
+        _client.SetUnnamed("select 1\0\0\0"u8);
+        _server.SetUnnamed(_client);
+        Assert.True(_server.HasUnnamedFor(_client));
+
+        _server.InvalidateUnnamed(_client, _client.UnnamedVersion - 1);
+        Assert.True(_server.HasUnnamedFor(_client));
+        _server.InvalidateUnnamed(_client, _client.UnnamedVersion);
+        Assert.Equal((false, false), (_server.HasUnnamedFor(_client), _server.HasNoUnnamed));
+    }
+
+    [Fact]
+    public void The_description_of_a_statement_that_was_closed_meanwhile_says_nothing_about_its_next_one()
+    {
+        Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
+        var closed = _server.Add(statement);
+        Assert.True(_server.TryEvict(1, out _));
+        var next = _server.Add(statement);
+        closed.Shape = 7;
+        Assert.Equal(ResultShape.Unknown, _server.Find(statement)!.Shape);
+
+        next.Shape = 8;
+        Assert.Equal(8, _server.Find(statement)!.Shape);
+    }
+
+    [Fact]
+    public void A_statement_in_doubt_is_not_used_and_is_closed_before_the_next_Parse()
+    {
+        Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
+        _server.Add(statement);
+        _server.Invalidate();
+
+        Assert.False(_server.TryTouch(statement));
+        Assert.True(_server.TryEvict(limit: 100, out var evicted));
+        Assert.Same(statement, evicted);
+        Assert.Equal(0, _server.Count);
+    }
+}

@@ -1,0 +1,51 @@
+using Dcp.Workload.Report;
+using Dcp.Workload.Results;
+using Dcp.Workload.Statistics;
+
+namespace Dcp.Tests.Report;
+
+public sealed class ConcurrentRunsTests
+{
+    [Fact]
+    public void Runs_at_the_same_time_are_one_with_all_their_connections()
+    {
+        var one = Run("a", 10, 100);
+        var other = Run("b", 30, 300) with
+        {
+            StartTime = one.StartTime.AddSeconds(2),
+            EndTime = one.EndTime.AddSeconds(2),
+        };
+
+        var target = Assert.Single(Assert.Single(RunGroup.CreateAll([other, one])).Targets);
+        var run = Assert.Single(target.Rounds);
+
+        Assert.Equal(1024, run.Connections);
+        Assert.Equal(40, RunMetrics.Cycle(run)!.Count);
+        Assert.Equal(0.4, RunMetrics.CyclesPerSecond(run), 6);
+        Assert.Equal(300, RunMetrics.Cycle(run)!.P50Ms, 0.5);
+        Assert.Equal("2", run.Options["load_machines"]);
+    }
+
+    [Fact]
+    public void Runs_one_after_the_other_are_rounds()
+    {
+        var one = Run("a", 10, 100);
+        var other = Run("b", 30, 300) with { StartTime = one.EndTime, EndTime = one.EndTime.AddSeconds(100) };
+
+        Assert.Equal(2, Assert.Single(Assert.Single(RunGroup.CreateAll([one, other])).Targets).Rounds.Count);
+    }
+
+    private static RunResult Run(string name, int cycles, int ms)
+    {
+        LatencyHistogram latencies = new();
+        for (var cycle = 0; cycle < cycles; cycle++)
+            latencies.Record(TimeSpan.FromMilliseconds(ms));
+        var operation = new OperationResult("__cycle__", 512, cycles, ms, ms, ms, ms, ms, ms, latencies.ToBase64(), 0);
+        return SampleRuns.Direct() with
+        {
+            RunName = name,
+            Operations = [operation],
+            Connect = operation with { Id = "__connect__" },
+        };
+    }
+}

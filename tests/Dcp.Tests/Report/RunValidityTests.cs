@@ -1,0 +1,119 @@
+using Dcp.Workload.Report;
+using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
+
+namespace Dcp.Tests.Report;
+
+public sealed class RunValidityTests
+{
+    [Fact]
+    public void The_samples_show_what_limited_a_run()
+    {
+        var run = Sampled((MetricTable.HostCpu, 97), (MetricTable.DatabaseCpu, 40), (MetricTable.LoadCpu, 12)) with
+        {
+            Late = SampleRuns.CreateOperation("__late__", 1) with { P95Ms = 30 },
+        };
+
+        Assert.Equal(
+            [
+                "Throughput was limited by the CPU (without a pooler).",
+                "The load generator was short of CPU: its timers fired late (30.0 ms without a pooler at the 95th "
+                    + "percentile), and the latencies include these delays.",
+                "Other programs also used the machine: 45 % CPU in the run without a pooler.",
+            ],
+            RunValidity.GetFindings(Group(run))
+        );
+    }
+
+    [Fact]
+    public void Unsampled_sessions_are_not_counted_as_foreign_load()
+    {
+        var run = Sampled((MetricTable.HostCpu, 100), (MetricTable.DatabaseCpu, 40), (MetricTable.LoadCpu, 12));
+        var hostOnly = new Dictionary<string, double> { [MetricTable.HostCpu] = 100 };
+        run = run with
+        {
+            Samples = [.. run.Samples, .. run.Samples.Select(one => new MetricSample(one.Second + 60, hostOnly))],
+        };
+
+        Assert.DoesNotContain(RunValidity.GetFindings(Group(run)), sentence =>
+            sentence.Contains("the machine", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void Clients_that_wait_for_each_other_are_limited_by_locks()
+    {
+        var run = Sampled((MetricTable.HostCpu, 30), (MetricTable.ActiveSessions, 20), (MetricTable.WaitsLock, 15));
+
+        Assert.Contains("lock contention", RunValidity.GetFindings(Group(run))[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Without_samples_nothing_is_claimed() =>
+        Assert.Equal(
+            ["The bottleneck is unknown, because the database was not sampled (use --sample)."],
+            RunValidity.GetFindings(Group(SampleRuns.Direct() with { Samples = [] }))
+        );
+
+    [Fact]
+    public void A_sample_counts_for_the_time_that_it_covers()
+    {
+        var run = SampleRuns.Direct() with
+        {
+            Samples =
+            [
+                Sample(1, 10),
+                new MetricSample(1.5, new Dictionary<string, double> { [MetricTable.HostCpu] = 1 }),
+                Sample(2, 10),
+                Sample(2.1, 90),
+                Sample(5, 20),
+            ],
+        };
+
+        // One second each of 10, a tenth of 90, and 2.9 s of 20.
+        Assert.Equal((10 + 10 + 9 + 58) / 5.0, RunMetrics.Mean(run, MetricTable.DatabaseCpu)!.Value, 6);
+        Assert.Null(RunMetrics.Mean(run, MetricTable.PoolerCpu));
+
+        static MetricSample Sample(double second, double value) =>
+            new(second, new Dictionary<string, double> { [MetricTable.DatabaseCpu] = value });
+    }
+
+    [Fact]
+    public void Cycles_that_ended_after_a_runs_time_are_no_throughput_of_a_longer_time()
+    {
+        var run = SampleRuns.Direct();
+        run = run with
+        {
+            EndTime = run.StartTime.AddSeconds(8),
+            Options = new Dictionary<string, string> { ["duration"] = "4" },
+            Operations = [SampleRuns.CreateOperation("__cycle__", 10) with { Count = 44 }],
+            Timeline =
+            [
+                .. Enumerable
+                    .Range(0, 8)
+                    .Select(second => new TimelinePoint(second, "__cycle__", second < 4 ? 10 : 1, 1, 1, 1, 1)),
+            ],
+        };
+
+        Assert.Equal(10, RunMetrics.CyclesPerSecond(run));
+        Assert.Equal(
+            256,
+            RunMetrics.CyclesPerSecond(
+                run with
+                {
+                    Options = new Dictionary<string, string>(run.Options) { ["warmup"] = "2" },
+                    Operations = [SampleRuns.CreateOperation("__cycle__", 2000)],
+                }
+            )
+        );
+        Assert.Equal(5.5, RunMetrics.CyclesPerSecond(run with { Options = new Dictionary<string, string>() }));
+    }
+
+    private static RunResult Sampled(params (string Metric, double Value)[] values) =>
+        SampleRuns.Direct() with
+        {
+            Samples = [new MetricSample(1, values.ToDictionary(one => one.Metric, one => one.Value))],
+        };
+
+    private static RunGroup Group(RunResult run) => Assert.Single(RunGroup.CreateAll([run]));
+}

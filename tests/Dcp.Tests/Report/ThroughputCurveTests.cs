@@ -1,0 +1,102 @@
+using Dcp.Workload.Report;
+using Dcp.Workload.Results;
+
+namespace Dcp.Tests.Report;
+
+public sealed class ThroughputCurveTests
+{
+    [Fact]
+    public void A_curve_reports_where_it_bends_and_where_pooling_gains_and_loses()
+    {
+        var group = Assert.Single(
+            RunGroup.CreateAll([
+                .. Rounds("direct", (4, 400), (64, 800), (1024, 200)),
+                .. Rounds("managed", (4, 200), (64, 790), (1024, 800)),
+            ])
+        );
+        var curve = ThroughputCurve.From(group)!;
+
+        Assert.Equal(RunKind.Clients, group.Kind);
+        Assert.Equal([1, 1], group.Targets.Select(target => curve.FindKnee(target)!.Value));
+        Assert.Equal(
+            [
+                "Without a pooler, throughput peaks at 64 clients (800 cycles per second) and falls to 200 with 1,024.",
+                "Through dcp, throughput is sustained up to 1,024 clients (800 cycles per second).",
+                "Through dcp, the database did 50 % less work with 4 and 4.0 times as much work with 1,024 clients.",
+            ],
+            curve.GetFindings()
+        );
+    }
+
+    [Fact]
+    public void One_number_of_clients_is_a_comparison()
+    {
+        var group = Assert.Single(RunGroup.CreateAll([.. Rounds("direct", (4, 400)), .. Rounds("managed", (4, 200))]));
+
+        Assert.Equal(
+            ["With 4 clients, throughput was 400 cycles per second without a pooler and 200 through dcp (50 % less)."],
+            ThroughputCurve.From(group)!.GetFindings()
+        );
+    }
+
+    [Fact]
+    public void A_comparison_that_did_the_same_work_is_a_point_of_the_curve()
+    {
+        RunResult[] runs = [.. Rounds("direct", (4, 400), (64, 800)), SampleRuns.Direct(), SampleRuns.Managed()];
+        var other = runs[^1].Arguments.ToDictionary();
+        other["delay"] = "7";
+
+        Assert.Equal([4, 64, 512], Clients(runs));
+        Assert.Equal([4, 64], Clients([.. runs[..^2], .. runs[^2..].Select(run => run with { Arguments = other })]));
+
+        static IEnumerable<int> Clients(RunResult[] runs) =>
+            ThroughputCurve
+                .From(RunGroup.CreateAll(runs).Single(group => group.Kind == RunKind.Clients))!
+                .Levels.Select(level => level.Baseline.Rounds[0].Connections);
+    }
+
+    [Fact]
+    public void Curves_and_rates_are_parts_of_the_page_of_their_workload()
+    {
+        var curve = Rounds("direct", (4, 400), (64, 800)).First();
+        var rate = SampleRuns.Direct() with
+        {
+            RunName = "rate",
+            StartTime = curve.StartTime.AddHours(1),
+            EndTime = curve.StartTime.AddHours(2),
+            Options = new Dictionary<string, string> { ["rate"] = "300" },
+        };
+
+        var groups = RunGroup.CreateAll([rate, curve, SampleRuns.Direct(), SampleRuns.Managed()]);
+        var page = ReportBuilder.Build([rate, curve, SampleRuns.Direct(), SampleRuns.Managed()]);
+
+        Assert.Equal([RunKind.Work, RunKind.Clients, RunKind.Rate], groups.Select(group => group.Kind));
+        Assert.Equal(1, page.Split("<article>").Length - 1);
+        Assert.Contains("<h2>By number of clients</h2>", page, StringComparison.Ordinal);
+        Assert.Contains("<h2>Latency at a fixed rate: 300 cycles per second</h2>", page, StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<RunResult> Rounds(string target, params (int Clients, int PerSecond)[] levels) =>
+        SampleRuns
+            .Rounds(target, 1.0, 1.01, 0.99)
+            .Select(run =>
+                run with
+                {
+                    RunName = $"curve.{run.RunName}",
+                    Levels = [.. levels.Select(level => CreateLevel(run, level.Clients, level.PerSecond))],
+                }
+            );
+
+    private static LevelResult CreateLevel(RunResult run, int clients, int perSecond) =>
+        new()
+        {
+            Connections = clients,
+            StartTime = run.StartTime,
+            EndTime = run.StartTime.AddSeconds(10),
+            Operations = [SampleRuns.CreateOperation("__cycle__", 10) with { Count = 10 * perSecond }],
+            Connect = run.Connect,
+            Errors = [],
+            Retries = 0,
+            Reconnects = 0,
+        };
+}

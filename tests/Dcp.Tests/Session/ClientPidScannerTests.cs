@@ -1,0 +1,73 @@
+using System.Buffers;
+using System.Text;
+using CsCheck;
+using Dcp.Server.Session;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Session;
+
+public sealed class ClientPidScannerTests
+{
+    private const int Client = 1342177280;
+
+    [Theory]
+    [InlineData("select pg_terminate_backend(1342177280)", "select pg_terminate_backend(      4711)")]
+    [InlineData("select f('1342177280', 1342177280);", "select f('      4711',       4711);")]
+    [InlineData("select a1342177280, 1342177280e0, 13421772800, $1342177280", null)]
+    [InlineData("select 1342177281, 4294967295, 0342177280", null)]
+    public void In_a_query_a_number_by_itself_is_replaced(string sql, string? expected) =>
+        Assert.Equal(expected ?? sql, ReplacePids(output => FrontendMessages.WriteQuery(output, sql)));
+
+    [Fact]
+    public void A_statement_is_changed_only_where_it_runs_at_once_and_has_no_name()
+    {
+        const string Sql = "select 1342177280";
+        Assert.Contains("select       4711", Batch("", Sql, executes: true), StringComparison.Ordinal);
+        Assert.Contains(Sql, Batch("", Sql, executes: false), StringComparison.Ordinal);
+        Assert.Contains(Sql, Batch("name", Sql, executes: true), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, "1342177280", "      4711")]
+    [InlineData(0, "{7,1342177280}", "{7,      4711}")]
+    [InlineData(0, "P\0\0\0", "P\0\0\0")]
+    [InlineData(1, "P\0\0\0", "\0\0\u0012g")]
+    [InlineData(1, "\0\0\0\0P\0\0\0", "\0\0\0\0\0\0\u0012g")]
+    [InlineData(1, "1342177280", "1342177280")]
+    public void Parameters_are_replaced_as_their_format_says(short format, string value, string expected)
+    {
+        byte[]?[] values = [null, Encoding.Latin1.GetBytes(value), Encoding.Latin1.GetBytes(value)];
+        short[] formats = format == 0 ? [] : [format];
+
+        var replaced = ReplacePids(output => FrontendMessages.WriteBind(output, "", "s", formats, values, [1]));
+
+        Assert.Equal(2, replaced.Split(expected).Length - 1);
+    }
+
+    [Fact]
+    public void Any_bytes_are_read_without_an_error() =>
+        Gen.Byte[0, 12]
+            .Array[0, 60]
+            .Seeded()
+            .Sample(bytes => ClientPidScanner.Scan([(byte)'B', 0, 0, 0, 60, .. bytes]).Pids.Count() >= 0);
+
+    private static string Batch(string name, string sql, bool executes) =>
+        ReplacePids(output =>
+        {
+            FrontendMessages.WriteParse(output, name, sql);
+            if (executes)
+                FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteSync(output);
+        });
+
+    /// <summary>The messages after the client's id was replaced, in which nothing else may have changed.</summary>
+    private static string ReplacePids(Action<IBufferWriter<byte>> write)
+    {
+        ArrayBufferWriter<byte> output = new();
+        write(output);
+        var ids = ClientPidScanner.Scan(output.WrittenSpan);
+        ids.Replace(Client, 4711);
+        Assert.Equal(output.WrittenCount, ids.Messages.Length);
+        return Encoding.Latin1.GetString(ids.Messages).TrimEnd('\0')[(output.WrittenSpan[0] == 'Q' ? 5 : 0)..];
+    }
+}

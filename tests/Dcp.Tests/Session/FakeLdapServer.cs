@@ -1,0 +1,102 @@
+using System.Formats.Asn1;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+
+namespace Dcp.Tests.Session;
+
+/// <summary>
+/// An LDAP server with one entry, <c>uid=erin,dc=x</c> with the password <c>sesame</c>, which every search finds unless
+/// another number of results is configured. Like many directories, it treats an empty password as an anonymous bind
+/// (RFC 4513, 5.1.2), which succeeds.
+/// </summary>
+internal sealed class FakeLdapServer : IAsyncDisposable
+{
+    private const string Entry = "uid=erin,dc=x";
+
+    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly Task _serving;
+
+    internal FakeLdapServer()
+    {
+        _listener.Start();
+        _serving = ServeAsync();
+    }
+
+    internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+    internal int SearchResultCount { get; set; } = 1;
+
+    /// <summary>The result of every bind; null: what the password deserves.</summary>
+    internal int? BindResult { get; init; }
+
+    /// <summary>The names that were bound, in order.</summary>
+    internal List<string> BoundNames { get; } = [];
+
+    public async ValueTask DisposeAsync()
+    {
+        _listener.Stop();
+        await _serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _listener.Dispose();
+    }
+
+    private async Task ServeAsync()
+    {
+        while (true)
+        {
+            using var client = await _listener.AcceptTcpClientAsync();
+            var stream = client.GetStream();
+            var buffer = new byte[4096];
+            int read;
+            while ((read = await stream.ReadAsync(buffer)) > 0)
+                await stream.WriteAsync(Respond(buffer.AsMemory(0, read)));
+        }
+    }
+
+    /// <summary>The requests of a login are short, and come one at a time.</summary>
+    private byte[] Respond(ReadOnlyMemory<byte> request)
+    {
+        var message = new AsnReader(request, AsnEncodingRules.BER).ReadSequence();
+        Assert.True(message.TryReadInt32(out var id));
+        var operation = message.PeekTag();
+        var body = message.ReadSequence(operation);
+        if (operation.TagValue == 3)
+            return
+            [
+                .. Enumerable
+                    .Range(0, SearchResultCount)
+                    .SelectMany(_ => Message(id, 4, w => w.WriteOctetString(Encoding.UTF8.GetBytes(Entry)))),
+                .. Result(id, 5, 0),
+            ];
+        Assert.True(body.TryReadInt32(out var version));
+        var name = Encoding.UTF8.GetString(body.ReadOctetString());
+        var password = Encoding.UTF8.GetString(body.ReadOctetString(new Asn1Tag(TagClass.ContextSpecific, 0)));
+        Assert.Equal(3, version);
+        BoundNames.Add(name);
+        return Result(
+            id,
+            1,
+            BindResult ?? (name.Length == 0 || password.Length == 0 || (name == Entry && password == "sesame") ? 0 : 49)
+        );
+    }
+
+    private static byte[] Result(int id, int operation, int code) => Message(id, operation, writer =>
+        {
+            writer.WriteEncodedValue(code < 128 ? [0x0A, 1, (byte)code] : [0x0A, 2, (byte)(code >> 8), (byte)code]);
+            writer.WriteOctetString([]);
+            writer.WriteOctetString([]);
+        });
+
+    private static byte[] Message(int id, int operation, Action<AsnWriter> write)
+    {
+        AsnWriter writer = new(AsnEncodingRules.BER);
+        using (writer.PushSequence())
+        {
+            writer.WriteInteger(id);
+            using (writer.PushSequence(new Asn1Tag(TagClass.Application, operation)))
+                write(writer);
+        }
+
+        return writer.Encode();
+    }
+}

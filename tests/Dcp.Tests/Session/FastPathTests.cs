@@ -1,0 +1,69 @@
+using System.Text;
+using CsCheck;
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Session;
+
+/// <summary>
+/// A plain query takes the short way, which does not look at its other facts.
+/// </summary>
+public sealed class FastPathTests
+{
+    private static readonly string[] s_words =
+    [
+        "select ",
+        "SELECT 1",
+        "with ",
+        "show ",
+        "begin",
+        "update ",
+        "delete ",
+        "release ",
+        "rollback",
+        "reset",
+        "RESET ",
+        "discard ",
+        "Discard ALL",
+        "set ",
+        "set x to ",
+        "default",
+        "deallocate ",
+        "DEALLOCATE all",
+        "all",
+        " ",
+        "\t",
+        "\r\n",
+        ";",
+        "; ",
+        "'",
+        "--",
+        "/*",
+        "*/",
+        "\0",
+        "\0\0\0",
+        "x",
+        "_",
+        "é",
+    ];
+
+    [Fact]
+    public void A_fast_path_query_resets_nothing_and_deallocates_nothing() =>
+        Gen.Int[0, s_words.Length - 1]
+            .Array[0, 12]
+            .Seeded()
+            .Sample(
+                words =>
+                {
+                    var text = string.Concat(words.Select(word => s_words[word]));
+                    var sql = Encoding.UTF8.GetBytes(text);
+                    if (!SqlAnalysis.Analyze(sql, default, SchemaEffects.Untracked).IsPlain)
+                        return;
+
+                    var analysis = SqlAnalyzer.Analyze(sql, default, SchemaEffects.Untracked);
+                    Assert.False(analysis.MayReset, text);
+                    Assert.False(analysis.HasAny(SqlTraits.DeallocatesStatements), text);
+                    Assert.Null(analysis.Details?.DeallocatedName);
+                },
+                iter: 100_000
+            );
+}

@@ -1,0 +1,65 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
+
+namespace Dcp.Tests.Session;
+
+public sealed partial class ResetRewriteTests
+{
+    private static readonly ParameterValues s_values = ParameterValues
+        .Empty.With("DateStyle", "German")
+        .With("TimeZone", "UTC")
+        .With("my.own", "it's")
+        .With("role", "joe")
+        .With("other", "ä");
+
+    [Theory]
+    [InlineData("reset datestyle; show x", "reset datestyle; {DateStyle=German}show x")]
+    [InlineData("reset DateStyle;;/* then */ show x;", "reset DateStyle;;/* then */ {DateStyle=German}show x;")]
+    [InlineData("set datestyle to default; show x", "set datestyle to default; {DateStyle=German}show x")]
+    [InlineData("set session my.own = default; show x", "set session my.own = default; {my.own=it''s}show x")]
+    [InlineData(
+        "set local datestyle = default; show x",
+        "set local datestyle = default; {DateStyle=German local}show x"
+    )]
+    [InlineData("reset time zone; show x", "reset time zone; {TimeZone=UTC}show x")]
+    [InlineData("set time zone local; show x", "set time zone local; {TimeZone=UTC}show x")]
+    [InlineData("reset role; show x", "reset role; {role=joe}show x")]
+    [InlineData("set session authorization default; show x", "set session authorization default; {role=joe}show x")]
+    [InlineData("reset session_authorization; show x", "reset session_authorization; {role=joe}show x")]
+    [InlineData("reset all; show x", "reset all; {DateStyle=German}{TimeZone=UTC}{my.own=it''s}show x")]
+    [InlineData(
+        "reset datestyle; reset time zone; show x",
+        "reset datestyle; {DateStyle=German}reset time zone; {TimeZone=UTC}show x"
+    )]
+    [InlineData("reset datestyle", null)]
+    [InlineData("show x; reset datestyle; -- no more", null)]
+    [InlineData("reset work_mem; show x", null)]
+    [InlineData("reset other; show x", null)]
+    [InlineData("set datestyle to iso; show x", null)]
+    [InlineData("set session authorization joe; show x", null)]
+    [InlineData("set role none; show x", null)]
+    [InlineData("reset session nonsense; show x", null)]
+    [InlineData("reset; show x", null)]
+    [InlineData("set; set local; reset my.; show x", null)]
+    [InlineData("reset datestyle; select '\\'; show x", null)]
+    [InlineData("select 'reset datestyle; show x'; show y", null)]
+    [InlineData("", null)]
+    public void A_reset_is_followed_by_the_settings_of_the_startup_packet(string sql, string? expected)
+    {
+        var text = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], s_values);
+        Assert.Equal(
+            expected,
+            text is null
+                ? null
+                : AddedRegex()
+                    .Replace(Encoding.UTF8.GetString(text.Sql), match =>
+                        $"{{{match.Groups[1].Value}={match.Groups[2].Value}{(match.Groups[3].Value == "true" ? " local" : "")}}}"
+                    )
+        );
+    }
+
+    [GeneratedRegex(@"SELECT pg_catalog\.set_config\('(.*?)','(.*?)',(true|false)\) AS dcp_restores_[0-9a-f]{16};")]
+    private static partial Regex AddedRegex();
+}

@@ -1,0 +1,172 @@
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// A client may use its protocol-level prepared statements in SQL, by its own names, on every server. Other clients may
+/// not.
+/// </summary>
+public sealed class AliasedQueryTests
+{
+    [Fact]
+    public async Task Sql_executes_what_the_protocol_has_prepared_on_every_server()
+    {
+        await using var world = World.Start("default_pool_size = 2");
+        var (client, other) = (world.Login(), world.Login());
+        Prepare(world, client, "mine", "echo well");
+        Assert.Equal("well", client.Execute("execute mine").Row);
+        other.Execute("begin");
+        Assert.Equal("well", client.Execute("execute mine").Row);
+        Assert.Equal("well", client.ExecuteExtended("execute mine").Row);
+        client.Execute("begin");
+        Assert.Equal("well", client.Execute("execute mine").Row);
+        Assert.Equal("well", client.ExecuteExtended("execute mine").Row);
+        Assert.Equal("well", client.Execute("execute mine").Row);
+        client.Execute("commit");
+        other.Execute("rollback");
+
+        Assert.Equal(2, world.Database.LoginCount);
+        AssertNothingIsLeft(world);
+        Assert.Equal(
+            "ERROR 26000: prepared statement \"mine\" does not exist",
+            other.Execute("execute mine").Error!.ToString()
+        );
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Two_clients_can_have_different_statements_of_the_same_name()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var (one, two) = (world.Login(), world.Login());
+        Prepare(world, one, "s", "echo one");
+        Prepare(world, two, "s", "echo two");
+        for (var i = 0; i < 3; i++)
+        {
+            one.SendQuery("execute s");
+            two.SendQuery("execute s");
+            one.SendQuery("execute s");
+            two.SendExtended("execute s");
+            world.Run();
+            Assert.Equal(["one", "one"], [one.ReadResponse().Row, one.ReadResponse().Row]);
+            Assert.Equal(["two", "two"], [two.ReadResponse().Row, two.ReadResponse().Row]);
+        }
+
+        AssertNothingIsLeft(world);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_closed_statement_no_longer_exists_for_SQL()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        Prepare(world, client, "s", "echo one");
+        client.Execute("begin");
+        Assert.Equal("one", client.Execute("execute s").Row);
+        client.Send(output => FrontendMessages.WriteClose(output, ObjectKind.Statement, "s"u8));
+        client.Send(FrontendMessages.WriteSync);
+        world.Run();
+        client.ReadResponse();
+        Prepare(world, client, "s", "echo two");
+        Assert.Equal("two", client.Execute("execute s").Row);
+        Assert.Equal("DEALLOCATE", client.Execute("deallocate s").Tag);
+        Assert.Equal("26000", client.Execute("execute s").SqlState);
+        client.Execute("rollback");
+        Assert.Equal("26000", client.Execute("execute s").SqlState);
+        Assert.Equal("PREPARE", client.Execute("prepare s as echo three").Tag);
+        Assert.Equal("three", client.Execute("execute s").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_statement_that_no_server_can_prepare_any_more_fails_where_it_is_used()
+    {
+        await using var world = World.Start("default_pool_size = 1\nmax_prepared_statements = 1");
+        var client = world.Login();
+        Prepare(world, client, "s", "echo one");
+        Prepare(world, client, "t", "echo two");
+        client.Execute("begin");
+        client.Execute("fail 22012");
+        client.Transcript = [];
+        Assert.Equal("25P02", client.Execute("execute s").SqlState);
+        Assert.Equal(["E", "Z"], client.Transcript.Select(message => message[..1]));
+        client.Execute("rollback");
+        Assert.Equal("one", client.Execute("execute s").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_name_is_used_once_by_sql_or_by_the_protocol()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var (client, other) = (world.Login(), world.Login());
+        Prepare(world, client, "s", "echo mine");
+        other.Execute("echo between");
+        Assert.Equal(
+            "ERROR 42P05: prepared statement \"s\" already exists",
+            client.Execute("prepare s as echo other").Error!.ToString()
+        );
+        Assert.Equal("mine", client.Execute("execute s").Row);
+        Assert.Equal("PREPARE", client.Execute("prepare t as echo other").Tag);
+        other.Execute("echo between");
+        Assert.Equal("42P05", Prepare(world, client, "t", "echo mine").SqlState);
+        Assert.Equal("other", client.Execute("execute t").Row);
+        Assert.Equal("DEALLOCATE", client.Execute("deallocate t").Tag);
+        Assert.Null(Prepare(world, client, "t", "echo mine").Error);
+        other.Execute("echo between");
+        Assert.Equal("mine", client.Execute("execute t").Row);
+        Assert.Equal("mine", client.Execute("execute s").Row);
+        AssertNothingIsLeft(world);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_server_is_reused_if_its_client_leaves_right_after_EXECUTE()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        for (var i = 0; i < 3; i++)
+        {
+            var client = world.Login();
+            Prepare(world, client, "s", "echo well");
+            client.Activity = () =>
+            {
+                client.Activity = null;
+                client.Send(FrontendMessages.WriteTerminate);
+            };
+            Assert.Equal("well", client.Execute("execute s").Row);
+        }
+
+        Assert.Equal(1, world.Database.LoginCount);
+        AssertNothingIsLeft(world);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_client_that_disconnects_during_EXECUTE_leaves_no_name_behind()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var (client, other) = (world.Login(), world.Login());
+        Prepare(world, client, "s", "sleep 100");
+        client.SendQuery("execute s");
+        client.Abort();
+        world.Run();
+        Assert.Equal("well", other.Execute("echo well").Row);
+        Assert.Equal("26000", other.Execute("execute s").SqlState);
+        AssertNothingIsLeft(world);
+        world.AssertClean();
+    }
+
+    private static SimResponse Prepare(World world, SimClient client, string name, string sql)
+    {
+        client.Send(output => FrontendMessages.WriteParse(output, name, sql));
+        client.Send(FrontendMessages.WriteSync);
+        world.Run();
+        return client.ReadResponse();
+    }
+
+    private static void AssertNothingIsLeft(World world) =>
+        Assert.All(world.Database.Backends.SelectMany(backend => backend.Statements), name =>
+            Assert.StartsWith("PGBOUNCER_", name)
+        );
+}

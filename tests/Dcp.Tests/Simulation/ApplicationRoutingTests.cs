@@ -1,0 +1,79 @@
+namespace Dcp.Tests.Simulation;
+
+/// <summary>Entries of one CockroachDB for different kinds of work, and which clients are served by which.</summary>
+public sealed class ApplicationRoutingTests
+{
+    private const string Entries =
+        "shop = host=10.0.0.1 flavor=cockroachdb check=off by_application='report:reports, nightly*:reports'\n"
+        + "reports = host=10.0.0.1 dbname=shop flavor=cockroachdb check=off pool_size=1 follower_reads=1 quality_of_service=background";
+
+    [Theory]
+    [InlineData(null, "shop")]
+    [InlineData("till", "shop")]
+    [InlineData("reporter", "shop")]
+    [InlineData("report", "reports")]
+    [InlineData("nightly sums", "reports")]
+    public async Task An_applications_name_chooses_the_entry(string? application, string entry)
+    {
+        await using var world = Start("");
+        var client = application is null
+            ? world.Login("alice", "shop")
+            : world.Login("alice", "shop", ("application_name", application));
+        var isReport = entry == "reports";
+        Assert.Equal(isReport ? "on" : "off", client.Execute("show default_transaction_use_follower_reads").Row);
+        Assert.Equal(
+            isReport ? "background" : "regular",
+            client.Execute("show default_transaction_quality_of_service").Row
+        );
+        Assert.Equal(entry, Assert.Single(world.Pools.All).Database.Name);
+        world.AssertClean();
+    }
+
+    /// <summary>RESET ALL fails in a session that reads history, as each of these does from its beginning.</summary>
+    [Fact]
+    public async Task A_session_that_reads_near_is_reset_and_continues_reading_near()
+    {
+        await using var world = Start("pool_mode = session");
+        for (var i = 0; i < 3; i++)
+        {
+            var client = world.Login("alice", "reports");
+            Assert.Equal("on", client.Execute("show default_transaction_use_follower_reads").Row);
+            Assert.Equal("\"$user\", public", client.Execute("show search_path").Row);
+            client.Execute("set search_path to mine");
+            client.Terminate();
+            world.Run();
+        }
+
+        Assert.Equal(1, world.Database.LoginCount);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_users_own_quality_comes_before_the_entrys()
+    {
+        await using var world = Start("", "alice = quality_of_service=critical");
+        Assert.Equal(
+            "critical",
+            world.Login("alice", "reports").Execute("show default_transaction_quality_of_service").Row
+        );
+        Assert.Equal(
+            "background",
+            world.Login("bob", "reports").Execute("show default_transaction_quality_of_service").Row
+        );
+        world.AssertClean();
+    }
+
+    private static World Start(string settings, string users = "")
+    {
+        var world = World.Start(
+            new WorldOptions
+            {
+                Databases = Entries,
+                Settings = settings,
+                Users = users,
+            }
+        );
+        world.Database.BecomeCockroach();
+        return world;
+    }
+}

@@ -1,0 +1,243 @@
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// Users that auth_file does not have are looked up in the database (auth_user, auth_query, auth_dbname).
+/// </summary>
+public sealed class AuthQueryTests
+{
+    private const string Query = "auth_user = keeper\nauth_query = secret $1\n";
+
+    public static TheoryData<string> Secrets =>
+        [
+            World.Password,
+            Md5Password.Hash("erin", System.Text.Encoding.UTF8.GetBytes(World.Password)),
+            ScramVerifier.Create(System.Text.Encoding.UTF8.GetBytes(World.Password), 16).ToString(),
+        ];
+
+    [Theory]
+    [MemberData(nameof(Secrets))]
+    public async Task A_user_known_only_to_the_database_logs_in(string secret)
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Secrets["erin"] = secret;
+
+        Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_user_s_servers_log_in_with_the_queried_secret()
+    {
+        await using var world = World.Start($"{Query}auth_type = scram-sha-256");
+        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.Secrets["keeper"] = world.Database.Secrets["erin"] = World.Password;
+        world.Pooler.Host.Registry.Find("app")!.CacheSecret("keeper", UserSecret.Plain(World.Password));
+
+        Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
+        Assert.Equal(["erin", "keeper"], world.Database.Backends.Select(backend => backend.UserName).Order());
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_keys_of_a_clients_login_open_the_server_where_the_secret_is_a_scram_one()
+    {
+        await using var world = World.Start($"{Query}auth_type = scram-sha-256");
+        var verifier = ScramVerifier.Create(System.Text.Encoding.UTF8.GetBytes(World.Password), 16).ToString();
+        world.Database.Secrets["erin"] = verifier;
+        world.Database.Secrets["keeper"] = World.Password;
+        world.Pooler.Host.Registry.Find("app")!.CacheSecret("keeper", UserSecret.Plain(World.Password));
+        world.Database.Method = LoginMethod.ScramSha256;
+
+        Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Auth_query_runs_at_each_login()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Secrets["erin"] = World.Password;
+        world.Login("erin");
+        world.Database.Secrets["erin"] = "another";
+        var late = world.BeginLogin("erin");
+
+        Assert.Equal("28P01", late.Fatal?.SqlState);
+        Assert.Equal(2, world.Database.GetExecuted("secret").Count());
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Auth_query_is_not_run_for_users_in_auth_file()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Login("alice");
+
+        Assert.Empty(world.Database.GetExecuted("secret"));
+        world.AssertClean();
+    }
+
+    /// <summary>The requested method (md5 or SCRAM) must not reveal whether the user exists.</summary>
+    [Theory]
+    [InlineData(true, "SASL authentication failed")]
+    [InlineData(false, "password authentication failed")]
+    public async Task An_unknown_user_is_rejected_like_a_wrong_password(bool isScram, string message)
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Secrets["erin"] = isScram ? ScramVerifier.Create("another"u8, 16).ToString() : "another";
+
+        var erin = world.BeginLogin("erin");
+        var unknownUser = world.BeginLogin("nobody");
+        world.AdvanceSeconds(1);
+        Assert.Equal(("28P01", message), (erin.Fatal?.SqlState, erin.Fatal?.Message));
+        Assert.Equal(
+            (erin.Fatal?.SqlState, erin.Fatal?.Message, erin.Fatal?.Detail),
+            (unknownUser.Fatal?.SqlState, unknownUser.Fatal?.Message, unknownUser.Fatal?.Detail)
+        );
+        Assert.Equal(1, world.Log.Count("no such user: nobody"));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_server_that_closed_while_idle_does_not_fail_a_login()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Secrets["erin"] = World.Password;
+        world.Login("erin").Terminate();
+        world.AdvanceSeconds(1);
+        var late = world.Connect();
+        late.LogIn("erin", "app", World.Password);
+        foreach (var backend in world.Database.Backends.ToArray())
+            backend.Kill(ErrorFields.Fatal("57P05", "terminating connection due to idle-session timeout"));
+        world.Run();
+
+        Assert.True(late.IsReady, late.Fatal?.ToString());
+        world.AssertClean();
+    }
+
+    /// <summary>An administrator who has paused all databases must be able to resume them.</summary>
+    [Fact]
+    public async Task An_administrator_known_only_to_the_database_gets_in_while_it_is_paused()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5\nauth_dbname = app\nadmin_users = erin");
+        world.Database.Secrets["erin"] = World.Password;
+        world.Login("erin", "pgbouncer").Terminate();
+        world.Run();
+        world.Pools.PauseAll();
+        world.Run();
+
+        world.Login("erin", "pgbouncer");
+        var wrong = world.Connect();
+        wrong.LogIn("erin", "pgbouncer", "a guess");
+        world.Run();
+        Assert.Equal("28P01", wrong.Fatal?.SqlState);
+        world.Pools.ResumeAll();
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_user_without_a_secret_only_logs_in_with_trust()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Secrets["erin"] = null!;
+
+        Assert.Equal("28P01", world.BeginLogin("erin").Fatal?.SqlState);
+        world.Pooler.Set("auth_type", "trust");
+        Assert.Equal("in", world.Login("erin").Execute("echo in").Row);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("fail 42P01 $1", "told to fail")]
+    [InlineData("secret of $1", "expected 2 columns from auth_query, not 1")]
+    public async Task A_failing_auth_query_is_a_configuration_error_with_its_reason_in_the_log(
+        string query,
+        string reason
+    )
+    {
+        await using var world = World.Start($"auth_user = keeper\nauth_type = md5\nauth_query = {query}");
+        world.Database.Secrets["erin"] = World.Password;
+
+        Assert.Equal("bouncer config error", world.BeginLogin("erin").Fatal?.Message);
+        Assert.True(world.Log.Count(reason) > 0);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Auth_query_may_run_in_another_database()
+    {
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases = "app = host=10.0.0.1 auth_dbname=keys\nother = host=10.0.0.1\nkeys = host=10.0.0.1",
+                Settings = $"{Query}auth_type = md5",
+            }
+        );
+        world.Database.Secrets["erin"] = World.Password;
+        world.Login("erin");
+
+        Assert.Equal(
+            "keys",
+            Assert.Single(world.Database.Backends, backend => backend.UserName == "keeper").DatabaseName
+        );
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("nowhere", "authentication database \"nowhere\" is not configured.")]
+    [InlineData("pgbouncer", "cannot use the reserved \"pgbouncer\" database as an auth_dbname")]
+    public async Task An_unusable_auth_database_is_a_configuration_error(string name, string reason)
+    {
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases = $"app = host=10.0.0.1 auth_dbname={name}",
+                Settings = $"{Query}auth_type = md5",
+            }
+        );
+
+        Assert.Equal("bouncer config error", world.BeginLogin("erin").Fatal?.Message);
+        Assert.Equal(1, world.Log.Count(reason));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Auth_query_does_not_run_in_a_disabled_database()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5\nauth_dbname = other");
+        world.Pooler.Host.Registry.Find("other")!.IsDisabled = true;
+
+        Assert.Equal("authentication database \"other\" is disabled", world.BeginLogin("erin").Fatal?.Message);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_client_that_disconnects_during_auth_query_leaves_nothing_behind()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Secrets["erin"] = World.Password;
+        world.Database.Stall(true);
+        var client = world.Connect();
+        client.LogIn("erin", "app", World.Password);
+        world.Run();
+        client.Terminate();
+        world.Run();
+        world.Database.Stall(false);
+        world.Run();
+
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_database_s_rejection_is_logged_and_hidden_from_unauthenticated_clients()
+    {
+        await using var world = World.Start($"{Query}auth_type = md5");
+        world.Database.Rejection = ErrorFields.Fatal("28000", "role \"keeper\" is not permitted to log in");
+
+        Assert.Equal("authentication is temporarily unavailable", world.BeginLogin("erin").Fatal?.Message);
+        Assert.True(world.Log.Count("cannot run auth_query: role \"keeper\" is not permitted to log in") > 0);
+        world.AssertClean();
+    }
+}

@@ -1,0 +1,135 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>Disconnecting clients at the end of their lifetime (client_lifetime).</summary>
+public sealed class ClientLifetimeExpiryTests
+{
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("session")]
+    public async Task An_old_client_is_disconnected_while_it_is_idle(string mode)
+    {
+        await using var world = World.Start($"client_lifetime = 100\npool_mode = {mode}");
+        var client = world.Login();
+        Assert.Equal("one", client.Execute("echo one").Row);
+        world.AdvanceSeconds(79);
+        Assert.False(client.IsClosed);
+        world.AdvanceSeconds(22);
+
+        Assert.Equal(("57P01", "client_lifetime: connect again"), (client.Fatal?.SqlState, client.Fatal?.Message));
+        Assert.Single(world.Pool().Servers);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("session")]
+    public async Task No_transaction_is_cut_by_its_client_s_age(string mode)
+    {
+        await using var world = World.Start($"client_lifetime = 10\npool_mode = {mode}");
+        var client = world.Login();
+        client.Execute("begin");
+        world.AdvanceSeconds(200);
+        Assert.Equal("one", client.Execute("echo one").Row);
+        client.SendQuery("sleep 100000");
+        world.AdvanceSeconds(101);
+        Assert.Equal("slept", client.ReadResponse().Row);
+        Assert.Equal("COMMIT", client.Execute("commit").Tag);
+        Assert.False(client.IsClosed);
+        world.AdvanceSeconds(1.5);
+
+        Assert.Equal("57P01", client.Fatal?.SqlState);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("session")]
+    public async Task A_client_that_never_pauses_is_disconnected_between_two_transactions(string mode)
+    {
+        await using var world = World.Start($"client_lifetime = 10\npool_mode = {mode}");
+        var client = world.Login();
+        var seconds = 0.0;
+        while (!client.IsClosed && seconds < 100)
+        {
+            Assert.Equal("busy", client.Execute("echo busy").Row);
+            world.AdvanceSeconds(0.5);
+            seconds += 0.5;
+        }
+
+        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.InRange(seconds, 68, 72);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Clients_that_have_connected_together_are_disconnected_one_after_the_other()
+    {
+        await using var world = World.Start("client_lifetime = 1000");
+        SimClient[] clients = [.. Enumerable.Range(0, 40).Select(_ => world.Login())];
+        world.AdvanceSeconds(799);
+        Assert.DoesNotContain(clients, client => client.IsClosed);
+        List<int> closed = [];
+        for (var tenth = 0; tenth < 10; tenth++)
+        {
+            var before = clients.Count(client => client.IsClosed);
+            world.AdvanceSeconds(20.2);
+            closed.Add(clients.Count(client => client.IsClosed) - before);
+        }
+
+        Assert.All(closed, count => Assert.InRange(count, 2, 6));
+        Assert.Equal(clients.Length, closed.Sum());
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_client_that_would_lose_its_session_s_state_stays()
+    {
+        await using var world = World.Start("client_lifetime = 10\ntransaction_state = pin");
+        var (one, other) = (world.Login(), world.Login());
+        one.Execute("create temp table t");
+        world.AdvanceSeconds(100);
+
+        Assert.True(other.IsClosed);
+        Assert.Equal("one", one.Execute("echo one").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Clients_of_a_paused_database_stay()
+    {
+        await using var world = World.Start("client_lifetime = 10");
+        var client = world.Login();
+        var database = world.Pooler.Host.Registry.Find("app")!;
+        database.IsPaused = true;
+        world.AdvanceSeconds(100);
+        Assert.False(client.IsClosed);
+        database.IsPaused = false;
+        world.AdvanceSeconds(1);
+
+        Assert.True(client.IsClosed);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_changed_lifetime_applies_to_clients_that_are_connected()
+    {
+        await using var world = World.Start();
+        var client = world.Login();
+        world.AdvanceSeconds(100);
+        Assert.Null(
+            world.Reload(new WorldOptions { Settings = "client_lifetime = 50", Users = "bob = client_lifetime=0" })
+        );
+        world.AdvanceSeconds(1);
+
+        Assert.Equal("57P01", client.Fatal?.SqlState);
+        Assert.Equal(
+            TimeSpan.Zero,
+            world
+                .Pooler.Host.Registry.Config.GetSettings(world.Pooler.Host.Registry.Find("app")!.Config, "bob")
+                .ClientLifetime
+        );
+        world.AssertClean();
+    }
+}

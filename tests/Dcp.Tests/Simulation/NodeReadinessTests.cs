@@ -1,0 +1,261 @@
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// CockroachDB's nodes announce their shutdown: new transactions go to other nodes at once, and no client is disturbed.
+/// </summary>
+public sealed class NodeReadinessTests
+{
+    private const string Ok = NodePair.Ok;
+    private static readonly string s_draining = NodePair.Draining;
+
+    [Fact]
+    public async Task A_node_that_is_not_ready_loses_its_new_work_at_once_and_its_servers_as_they_become_free()
+    {
+        await using NodePair nodes = new("");
+        nodes.OccupyServers(8);
+        Assert.Equal((4, 4), nodes.Backends);
+        var client = nodes.World.Login();
+        Assert.Null(client.Execute("begin").Error);
+        var held = nodes.FindActiveNode();
+
+        nodes.HealthResponses[held] = s_draining;
+        nodes.World.AdvanceSeconds(1.2);
+        Assert.Equal("DRAIN (UP)", nodes.GetStatus(held));
+        Assert.Equal(held == 0 ? (1, 4) : (4, 1), nodes.Backends);
+        Assert.Equal("in", client.Execute("echo in").Row);
+        Assert.Null(client.Execute("commit").Error);
+        Assert.Equal(held == 0 ? (0, 4) : (4, 0), nodes.Backends);
+        nodes.OccupyServers(8);
+        Assert.Equal(held == 0 ? (0, 8) : (8, 0), nodes.Backends);
+        nodes.World.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_server_whose_node_begins_to_drain_during_its_login_is_not_used()
+    {
+        await using NodePair nodes = new("pool_mode=session");
+        SimClient[] clients = [.. Enumerable.Range(0, 6).Select(_ => nodes.World.Login())];
+        nodes.World.Database.LoginDelay = nodes.Second.LoginDelay = TimeSpan.FromSeconds(3);
+        foreach (var client in clients)
+            client.SendQuery("echo here");
+        nodes.World.AdvanceSeconds(1);
+        Assert.True(nodes.Second.LoginCount > 0);
+        nodes.HealthResponses[1] = s_draining;
+        nodes.World.AdvanceSeconds(15);
+
+        Assert.All(clients, client => Assert.Equal("here", client.ReadResponse().Row));
+        Assert.Equal((6, 0), nodes.Backends);
+        nodes.World.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_node_that_is_ready_again_gets_its_share_back()
+    {
+        await using NodePair nodes = new("");
+        nodes.HealthResponses[1] = s_draining;
+        nodes.World.AdvanceSeconds(1.2);
+        nodes.OccupyServers(8);
+        Assert.Equal((8, 0), nodes.Backends);
+        nodes.HealthResponses[1] = Ok;
+        nodes.World.AdvanceSeconds(10);
+
+        Assert.Equal((4, 4), nodes.Backends);
+        Assert.Equal("UP", nodes.GetStatus(1));
+        Assert.Equal(1, nodes.World.Log.Count("server app/10.0.0.2 is READY by its own report: L7OK 200 OK"));
+        nodes.World.AssertClean();
+    }
+
+    /// <summary>
+    /// More clients than servers, so that no server is idle for long: they move as their transactions end.
+    /// </summary>
+    [Fact]
+    public async Task Under_full_load_shares_differ_by_less_than_a_fifth_within_ten_seconds_of_a_return()
+    {
+        await using NodePair nodes = new("pool_size=60");
+        SimClient[] clients = [.. Enumerable.Range(0, 90).Select(_ => nodes.World.Login())];
+        foreach (var client in clients)
+            client.SendQuery("sleep 100");
+        Load(5);
+        nodes.HealthResponses[1] = s_draining;
+        Load(5);
+        Assert.Equal((60, 0), nodes.Backends);
+        nodes.HealthResponses[1] = Ok;
+        Load(10);
+
+        var (one, other) = nodes.Backends;
+        Assert.Equal(60, one + other);
+        Assert.True(Math.Abs(one - other) < 0.2 * Math.Max(one, other), $"{one} and {other}");
+        nodes.World.AdvanceSeconds(1);
+        Assert.All(clients, client => Assert.Null(client.ReadResponse().Error));
+        nodes.World.AssertClean();
+
+        void Load(double seconds)
+        {
+            for (var passed = 0.0; passed < seconds; passed += 0.05)
+            {
+                nodes.World.AdvanceSeconds(0.05);
+                foreach (var client in clients.Where(client => client.ResponseCount > 0))
+                {
+                    Assert.Null(client.ReadResponse().Error);
+                    client.SendQuery("sleep 100");
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public async Task The_shutdown_of_an_idle_server_drains_its_whole_node_until_it_is_ready()
+    {
+        await using NodePair nodes = new("inter=5s");
+        nodes.World.AdvanceSeconds(6);
+        nodes.OccupyServers(8);
+        nodes.HealthResponses[1] = s_draining;
+        nodes.Second.Backends[0].Kill(ErrorFields.Fatal(SqlState.AdminShutdown, "server is shutting down"));
+        nodes.World.Run();
+        Assert.Equal((4, 0), nodes.Backends);
+        Assert.Equal("DRAIN (UP)", nodes.GetStatus(1));
+
+        nodes.HealthResponses[1] = Ok;
+        nodes.World.AdvanceSeconds(20);
+        Assert.Equal((2, 2), nodes.Backends);
+        nodes.World.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_node_that_rejects_a_login_because_it_drains_does_not_affect_the_client()
+    {
+        await using NodePair nodes = new("");
+        nodes.HealthResponses[0] = nodes.HealthResponses[1] = Ok;
+        nodes.Second.Rejection = ErrorFields.Fatal(
+            SqlState.AdminShutdown,
+            "server is not accepting clients, try another node"
+        );
+        nodes.OccupyServers(8);
+
+        Assert.Equal((8, 0), nodes.Backends);
+        nodes.World.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_cancel_request_goes_to_another_node_while_its_own_drains(bool drains)
+    {
+        await using NodePair nodes = new("");
+        var client = nodes.World.Login();
+        Assert.Null(client.Execute("begin").Error);
+        var held = nodes.FindActiveNode();
+        client.SendQuery("sleep 60000");
+        nodes.World.Run();
+        if (drains)
+            nodes.HealthResponses[held] = s_draining;
+        nodes.World.AdvanceSeconds(1.2);
+        var canceller = nodes.World.Cancel(client);
+        nodes.World.Run();
+
+        Assert.True(canceller.IsClosed);
+        var first = (held == 0) != drains;
+        Assert.Equal(first ? (1, 0) : (0, 1), (nodes.World.Database.Cancels, nodes.Second.Cancels));
+        client.Terminate();
+        nodes.World.AssertClean();
+    }
+
+    /// <summary>CockroachDB answers 503 in all these cases, and does not serve clients.</summary>
+    [Theory]
+    [InlineData("node is not healthy", "L7STS 503 node is not healthy")]
+    [InlineData("liveness record not found", "L7STS 503 liveness record not found")]
+    [InlineData("node is waiting for cluster initialization", "L7STS 503 node is waiting for cluster initialization")]
+    [InlineData(null, "L7STS 503 Service Unavailable")]
+    public async Task A_node_that_is_cut_off_or_has_not_joined_is_down_and_frees_its_clients(
+        string? reason,
+        string expectedText
+    )
+    {
+        await using NodePair nodes = new("fall=2 on_marked_down=shutdown-sessions");
+        nodes.OccupyServers(8);
+        var client = nodes.World.Login();
+        Assert.Null(client.Execute("begin").Error);
+        var held = nodes.FindActiveNode();
+        client.SendQuery("sleep 600000");
+        nodes.HealthResponses[held] = reason is null
+            ? "HTTP/1.1 503 Service Unavailable\r\n\r\n"
+            : NodePair.NotReady(reason);
+        nodes.World.AdvanceSeconds(3);
+
+        Assert.Equal("DOWN", nodes.GetStatus(held));
+        Assert.Equal(SqlState.ConnectionFailure, client.Fatal?.SqlState);
+        Assert.Contains(nodes.World.Log.Lines, line => line.Contains(expectedText, StringComparison.Ordinal));
+        nodes.World.AssertClean();
+    }
+
+    /// <summary>
+    /// CockroachDB uses the same message while a node starts and while it stops; the node's former state distinguishes
+    /// them.
+    /// </summary>
+    [Fact]
+    public async Task A_node_that_takes_no_clients_is_leaving_if_it_was_ready_and_down_while_it_starts()
+    {
+        await using NodePair nodes = new("fall=2");
+        nodes.HealthResponses[1] = NodePair.NotReady("node is not accepting SQL clients");
+        nodes.World.AdvanceSeconds(5);
+        Assert.Equal("DRAIN (UP)", nodes.GetStatus(1));
+
+        nodes.HealthResponses[1] = "";
+        nodes.World.AdvanceSeconds(10);
+        Assert.Equal("DRAIN (DOWN)", nodes.GetStatus(1));
+        nodes.HealthResponses[1] = NodePair.NotReady("node is not accepting SQL clients");
+        nodes.World.AdvanceSeconds(10);
+        Assert.Equal("DRAIN (DOWN)", nodes.GetStatus(1));
+        nodes.HealthResponses[1] = Ok;
+        nodes.World.AdvanceSeconds(10);
+        Assert.Equal("UP", nodes.GetStatus(1));
+        nodes.World.AssertClean();
+    }
+
+    /// <summary>A proxy in front of many nodes closes idle connections with the message of a node that stops.</summary>
+    [Theory]
+    [InlineData("check=off")]
+    [InlineData("")]
+    public async Task The_only_address_is_never_treated_as_draining(string words)
+    {
+        await using NodePair nodes = new(words, hosts: "10.0.0.1");
+        nodes.OccupyServers(4);
+        nodes.HealthResponses[0] = s_draining;
+        nodes.World.Database.Backends[0].Kill(ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection"));
+        nodes.World.AdvanceSeconds(3);
+
+        Assert.Equal((3, 0), nodes.Backends);
+        nodes.OccupyServers(8);
+        Assert.Equal((8, 0), nodes.Backends);
+        nodes.World.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_secure_node_that_sends_a_plain_check_elsewhere_is_not_ready()
+    {
+        await using NodePair nodes = new("fall=1");
+        nodes.HealthResponses[1] = "HTTP/1.1 307 Temporary Redirect\r\n\r\n";
+        nodes.World.AdvanceSeconds(1.2);
+
+        Assert.Equal("DOWN", nodes.GetStatus(1));
+        nodes.World.AssertClean();
+    }
+
+    [Fact]
+    public async Task Jitter_spreads_the_end_of_lifetimes()
+    {
+        await using NodePair nodes = new("server_lifetime=1000s server_lifetime_jitter=50%");
+        nodes.OccupyServers(8);
+        nodes.World.AdvanceSeconds(499);
+        Assert.Equal((4, 4), nodes.Backends);
+        nodes.World.AdvanceSeconds(250);
+        var middle = nodes.Backends.First + nodes.Backends.Second;
+        nodes.World.AdvanceSeconds(1000);
+
+        Assert.InRange(middle, 1, 7);
+        Assert.Equal((0, 0), nodes.Backends);
+        nodes.World.AssertClean();
+    }
+}

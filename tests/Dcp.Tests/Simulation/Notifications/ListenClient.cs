@@ -1,0 +1,203 @@
+using System.Globalization;
+using Dcp.Tests.Simulation.Scripted;
+
+namespace Dcp.Tests.Simulation.Notifications;
+
+/// <summary>
+/// A client that listens by chance and knows from where to where it did, by the number of notifications so far. On the
+/// reactor outside.
+/// </summary>
+internal sealed class ListenClient(World world, int number, int seed, bool mayBegin)
+{
+    private static readonly string[] s_channels = ["a", "b", "c"];
+
+    private readonly System.Random _random = new(seed);
+    private readonly Dictionary<string, List<(int From, int To)>> _listened = s_channels.ToDictionary(
+        name => name,
+        _ => new List<(int, int)>()
+    );
+    private SimClient _client = null!;
+    private int _tokenCount;
+    private bool _hasAborted;
+
+    internal List<string> Trace { get; } = [];
+
+    internal async Task RunAsync()
+    {
+        _client = (await world.ConnectAsync())!;
+        _client.LogIn("alice", "app", World.Password);
+        Assert.True(await _client.WaitForLoginAsync());
+        for (var n = _random.Next(5, 40); n > 0; n--)
+        {
+            await RunRandomStepAsync();
+            if (_random.Next(3) == 0)
+                await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(60)));
+        }
+
+        _hasAborted = _random.Next(6) == 0;
+        if (_hasAborted)
+            _client.Abort();
+    }
+
+    /// <summary>
+    /// Checks that the client got each notification sent while it listened once, in the database's order. The last ones
+    /// before an UNLISTEN may be missing, because they had not been delivered yet.
+    /// </summary>
+    internal void AssertNotified(List<ScriptedNotification> committed)
+    {
+        Assert.Null(_client.Fatal?.ToString());
+        List<int> received =
+        [
+            .. _client.Notifications.Select(notification =>
+                committed.FindIndex(other =>
+                    (other.Channel, other.Payload) == (notification.Channel, notification.Payload)
+                    && (
+                        notification.ProcessId == other.ProcessId
+                        || (IsOwn(notification.Payload) && notification.ProcessId == _client.ProcessId)
+                    )
+                )
+            ),
+        ];
+        Assert.DoesNotContain(-1, received);
+        for (var i = 1; i < received.Count; i++)
+            Assert.True(
+                received[i - 1] < received[i],
+                $"c{number} was told {committed[received[i]]} after {committed[received[i - 1]]}"
+            );
+        foreach (var sequence in received)
+            Assert.True(
+                _listened[committed[sequence].Channel].Exists(time => sequence >= time.From && sequence < time.To),
+                $"c{number} did not listen to {sequence} {committed[sequence]}"
+            );
+        foreach (var (channel, times) in _listened)
+        {
+            foreach (var (from, to) in times)
+                AssertNotified(committed, received, channel, from, to);
+        }
+    }
+
+    private void AssertNotified(
+        List<ScriptedNotification> committed,
+        List<int> received,
+        string channel,
+        int from,
+        int to
+    )
+    {
+        var isMissing = false;
+        for (var sequence = from; sequence < Math.Min(to, committed.Count); sequence++)
+        {
+            if (committed[sequence].Channel != channel)
+                continue;
+            var isReceived = received.Contains(sequence);
+            Assert.False(
+                isReceived && isMissing,
+                $"c{number} was not told something before {sequence} {committed[sequence]}"
+            );
+            isMissing |= !isReceived;
+        }
+
+        Assert.False(
+            isMissing && to == int.MaxValue && !_hasAborted,
+            $"c{number} was not told something of {channel} since {from}"
+        );
+    }
+
+    private async Task RunRandomStepAsync()
+    {
+        var channel = s_channels[_random.Next(s_channels.Length)];
+        switch (_random.Next(12))
+        {
+            case 0 or 1 or 2:
+                Begin(channel, await QueryAsync(MaybeInTransaction($"listen {channel}")));
+                break;
+            case 3:
+                End([channel], await QueryAsync(MaybeInTransaction($"unlisten {channel}")));
+                break;
+            case 4 when _random.Next(2) == 0:
+                End(s_channels, await QueryAsync(_random.Next(2) == 0 ? "unlisten *;notes" : "discard all;notes"));
+                break;
+            case 5 when mayBegin:
+                await QueryAsync($"begin;{(_random.Next(2) == 0 ? "unlisten *" : $"listen {channel}")};rollback;notes");
+                break;
+            case 6 when mayBegin:
+                await TransactionAsync(channel);
+                break;
+            case 7:
+                await PipelineAsync(channel);
+                break;
+            case 8:
+                await QueryAsync("echo x;notes");
+                break;
+            default:
+                await QueryAsync($"notify {channel}, '{NextToken()}';notes");
+                break;
+        }
+    }
+
+    private string MaybeInTransaction(string sql) =>
+        mayBegin && _random.Next(2) == 0 ? $"begin;{sql};commit;notes" : $"{sql};notes";
+
+    private string NextToken() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"c{number}x{++_tokenCount}{new string('y', _random.Next(2) * _random.Next(400))}"
+        );
+
+    private void Begin(string channel, int sequence)
+    {
+        if (_listened[channel] is not [.., (_, int.MaxValue)])
+            _listened[channel].Add((sequence, int.MaxValue));
+    }
+
+    private void End(IEnumerable<string> channels, int sequence)
+    {
+        foreach (var channel in channels)
+        {
+            if (_listened[channel] is [.., (var from, int.MaxValue)] times)
+                times[^1] = (from, sequence);
+        }
+    }
+
+    /// <summary>A longer transaction, in which others announce something.</summary>
+    private async Task TransactionAsync(string channel)
+    {
+        await QueryAsync("begin;notes");
+        await QueryAsync($"listen {channel};notes");
+        await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(40)));
+        await QueryAsync($"notify {channel}, '{NextToken()}';notes");
+        var commits = _random.Next(3) > 0;
+        var sequence = await QueryAsync(commits ? "notes;commit;notes" : "rollback;notes");
+        // The client's own notification is delivered at the commit.
+        if (commits)
+            Begin(channel, sequence - 1);
+    }
+
+    /// <summary>Several at once, without waiting for a response.</summary>
+    private async Task PipelineAsync(string channel)
+    {
+        _client.SendQuery($"listen {channel};notes");
+        _client.SendQuery($"notify {channel}, '{NextToken()}';notes");
+        _client.SendQuery("echo x;notes");
+        Begin(channel, await ReadSequenceAsync());
+        await ReadSequenceAsync();
+        await ReadSequenceAsync();
+    }
+
+    private async Task<int> QueryAsync(string sql)
+    {
+        _client.SendQuery(sql);
+        var sequence = await ReadSequenceAsync();
+        Trace.Add($"c{number} at {sequence}: {(sql.Length > 60 ? sql[..60] : sql)}");
+        return sequence;
+    }
+
+    private async Task<int> ReadSequenceAsync()
+    {
+        var response = await _client.ReadResponseAsync();
+        Assert.True(response is { Error: null }, $"c{number}: {response?.Error} {_client.Fatal}");
+        return int.Parse(response!.Rows[^1], CultureInfo.InvariantCulture);
+    }
+
+    private bool IsOwn(string payload) => payload.StartsWith($"c{number}x", StringComparison.Ordinal);
+}

@@ -1,0 +1,174 @@
+using CsCheck;
+
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>Pools that share a limit with fewer connections than they need.</summary>
+public sealed class SharedLimitFairnessTests
+{
+    private const int Seconds = 20;
+
+    private static readonly string[] s_users = ["alice", "bob", "carol", "dave"];
+
+    private enum Load
+    {
+        Idle,
+        Light,
+        Steady,
+        Busy,
+    }
+
+    [Fact]
+    public Task Every_pool_gets_its_turn_under_any_limits_with_few_reconnects() =>
+        Gen.Int[0, 999_999].Seeded().SampleAsync(RunScenarioAsync, iter: 60, threads: 1);
+
+    [Fact]
+    public async Task Min_pool_size_does_not_take_back_a_slot_that_was_freed_for_a_client()
+    {
+        await using var world = Start(3, "user=alice", "max_host_connections = 2\nmin_pool_size = 1");
+        world.AdvanceSeconds(2);
+        for (var i = 0; i < 3; i++)
+        {
+            var client = world.BeginLogin(database: $"d{i}");
+            world.AdvanceSeconds(0.5);
+            client.SendQuery("echo served");
+            world.AdvanceSeconds(0.5);
+            Assert.Equal("served", client.ReadResponse().Row);
+        }
+
+        world.AdvanceSeconds(10);
+        Assert.InRange(world.Database.LoginCount, 3, 5);
+    }
+
+    [Fact]
+    public async Task Light_databases_keep_their_connection_next_to_busy_ones()
+    {
+        await using var world = Start(0, "", "max_host_connections = 20\ndefault_pool_size = 20");
+        Jobs[] busy =
+        [
+            .. Enumerable.Range(0, 2).Select(i => CreatePatientJobs(world, $"busy{i}").StartWorkers(30, Seconds)),
+        ];
+        world.AdvanceSeconds(1);
+        Jobs[] light =
+        [
+            .. Enumerable
+                .Range(0, 10)
+                .Select(i => CreatePatientJobs(world, $"light{i}", seed: i).StartArrivals(3, Seconds)),
+        ];
+        world.AdvanceSeconds(2);
+        var logins = world.Database.LoginCount;
+        world.AdvanceSeconds(Seconds);
+
+        Assert.All(light, jobs => Assert.InRange(jobs.MaxLatency, 0, 0.7));
+        Assert.InRange(world.Database.LoginCount - logins, 0, light.Sum(jobs => jobs.Started) / 20);
+        OrderTests.End(world, [.. busy, .. light]);
+    }
+
+    [Fact]
+    public async Task A_listening_connection_gets_a_slot_from_a_busy_pool()
+    {
+        await using var world = Start(0, "", "max_host_connections = 4\ndefault_pool_size = 20");
+        SimClient[] listeners = [.. Enumerable.Range(0, 3).Select(_ => world.Login())];
+        var busy = CreatePatientJobs(world, "busy").StartWorkers(10, 8);
+        foreach (var listener in listeners)
+        {
+            listener.SendQuery("listen news");
+            world.AdvanceSeconds(2);
+            Assert.Equal("LISTEN", listener.ReadResponse().Tag);
+        }
+
+        Assert.Equal((1, 0), (world.Pool().Listening.Count, world.Pool().Active));
+        world.AdvanceSeconds(4);
+        OrderTests.End(world, busy);
+    }
+
+    private static async Task RunScenarioAsync(int seed)
+    {
+        System.Random random = new(seed);
+        var databases = random.Next(1, 7);
+        var users = random.Next(1, s_users.Length + 1);
+        var limited = random.Next(1, 8);
+        var (host, database, user) = (Limit(1, 8), Limit(2, 4), Limit(4, 4));
+        await using var world = Start(
+            random.Next(2) * databases,
+            "",
+            $"""
+            max_host_connections = {host}
+            max_db_connections = {database}
+            max_user_connections = {user}
+            host_guaranteed = {random.Next(3) * 50}
+            min_pool_size = {random.Next(3)}
+            default_pool_size = 4
+            """,
+            random.Next(1, 4),
+            seed
+        );
+        // A listener takes a place for good, so each limit needs another one.
+        var listener =
+            host != 1 && database != 1 && user != 1 && random.Next(2) == 0 ? world.Login("alice", "d0") : null;
+        listener?.SendQuery("listen news");
+        world.AdvanceSeconds(1);
+        List<(Jobs Jobs, Load Load)> all = [];
+        for (var i = 0; i < databases * users; i++)
+        {
+            var (jobs, load) = (
+                CreatePatientJobs(world, $"d{i / users}", s_users[i % users], seed + i),
+                (Load)random.Next(4)
+            );
+            all.Add((Begin(jobs, load), load));
+        }
+
+        var slots = Math.Min(ToCapacity(host, 1), Math.Min(ToCapacity(database, databases), ToCapacity(user, users)));
+        for (var i = 0; i < 10 * Seconds; i++)
+        {
+            world.AdvanceSeconds(0.1);
+            Assert.InRange(world.Database.Backends.Count, 0, slots);
+        }
+
+        var logins = world.Database.LoginCount;
+        world.AdvanceSeconds(2 * all.Count);
+
+        // Even with a single place, each pool waits for one turn of each other pool, for its login and its request.
+        Assert.All(all, one => Assert.Equal(one.Jobs.Started, one.Jobs.UsefulSince()));
+        Assert.All(all, one => Assert.InRange(one.Jobs.MaxLatency, 0, (1.5 * all.Count) + 1));
+        // Each place changes its pool once a second. A light request may take one, which then goes back.
+        var light = all.Where(one => one.Load is Load.Idle or Load.Light).Sum(one => one.Jobs.Started);
+        Assert.InRange(logins, 1, (slots * (Seconds + 1)) + (2 * (light + all.Count)));
+        OrderTests.End(world, [.. all.Select(one => one.Jobs)]);
+
+        int Limit(int bit, int max) => (limited & bit) == 0 ? 0 : random.Next(1, max + 1);
+
+        int ToCapacity(int limit, int times) => limit == 0 ? (4 * all.Count) + 1 : limit * times;
+    }
+
+    private static Jobs Begin(Jobs jobs, Load load) =>
+        load switch
+        {
+            Load.Idle => jobs.StartWorkers(1, 0.01),
+            Load.Light => jobs.StartArrivals(0.5, Seconds),
+            Load.Steady => jobs.StartWorkers(1, Seconds),
+            _ => jobs.StartWorkers(6, Seconds),
+        };
+
+    private static Jobs CreatePatientJobs(World world, string database, string user = "alice", int seed = 1) =>
+        new(world, seed)
+        {
+            Database = database,
+            User = user,
+            Timeouts = [100],
+        };
+
+    /// <param name="entries">Number of databases with an entry. Others come from the fallback entry.</param>
+    private static World Start(int entries, string keys, string settings, int reactors = 1, int? seed = null) =>
+        World.Start(
+            new WorldOptions
+            {
+                Databases = string.Join(
+                    '\n',
+                    Enumerable.Range(0, entries).Select(i => $"d{i} = host=10.0.0.1 {keys}").Append("* = host=10.0.0.1")
+                ),
+                Settings = $"max_client_conn = 10000\n{settings}",
+                Reactors = reactors,
+                Seed = seed,
+            }
+        );
+}

@@ -1,0 +1,291 @@
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+using Dcp.Wire.Authentication;
+
+namespace Dcp.Tests.Simulation.Overload;
+
+/// <summary>
+/// The causes of slowness that dcp finds from its own stats. Those that need pg_stat_activity are tested with a real
+/// database.
+/// </summary>
+public sealed class SlowPoolDiagnosisTests
+{
+    [Theory]
+    [InlineData(4)]
+    [InlineData(6)]
+    public async Task A_healthy_busy_pool_has_no_problem_and_its_database_is_not_queried(int workers)
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1).StartWorkers(workers, seconds: 20);
+        for (var second = 0; second < 21; second++)
+        {
+            world.Pooler.Diagnostics.Watch();
+            world.AdvanceSeconds(1);
+        }
+
+        Assert.InRange(jobs.UsefulSince(), 1500, 1700);
+        Assert.Empty(world.Pooler.Log.Problems.All);
+        Assert.Equal(4, world.Database.LoginCount);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_short_burst_and_a_pause_are_not_a_problem()
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1) { Timeouts = [100] }.StartWorkers(workers: 20, seconds: 1.2);
+        world.AdvanceSeconds(5);
+        world.Pools.PauseAll();
+        jobs.StartWorkers(workers: 5, seconds: 1);
+        world.AdvanceSeconds(20);
+        world.Pools.ResumeAll();
+        world.AdvanceSeconds(5);
+
+        Assert.Empty(world.Pooler.Log.Problems.All);
+        OrderTests.End(world, jobs);
+    }
+
+    [Theory]
+    [InlineData("sleep 2", false)]
+    [InlineData("sleep 50", true)]
+    public async Task Expensive_state_explains_a_queue_only_of_short_transactions(string sql, bool isPoolNamed)
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1) { Statements = [sql] }.StartWorkers(workers: 20, seconds: 6);
+        world.AdvanceSeconds(1);
+        _ = world.Pooler.Log.Problems.Add(ProblemKind.State, "app/alice", "session state is expensive");
+        world.AdvanceSeconds(4.5);
+
+        Assert.Equal(isPoolNamed, GetActiveProblems(world).Any(problem => problem.Kind == ProblemKind.Pool));
+        world.AdvanceSeconds(2);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_full_pool_is_reported_once_and_costs_a_connection_only_while_an_operator_watches()
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1).StartWorkers(workers: 20, seconds: 30);
+        world.AdvanceSeconds(15);
+        Assert.Equal(
+            "app/alice: the pool is full with 4 server connections. Clients spend 80 % of their time waiting for a "
+                + "server connection, 200 ms per transaction. shop holds 4 connections. Raise pool_size if the "
+                + "database has spare cores. Run SHOW PROBLEMS to check its load.",
+            GetSingleProblem(world, ProblemKind.Pool)
+        );
+        Assert.Equal(4, world.Database.LoginCount);
+
+        // The scripted database has no pg_stat_activity.
+        var watching = world.Pooler.Diagnostics.WatchAsync();
+        world.Run();
+        await watching;
+        Assert.Contains("dcp cannot query it: ", GetSingleProblem(world, ProblemKind.Pool), StringComparison.Ordinal);
+        Assert.Equal((5, 4), (world.Database.LoginCount, world.Database.Backends.Count));
+
+        world.AdvanceSeconds(25);
+        Assert.Empty(GetActiveProblems(world));
+        Assert.Equal(6, world.Database.LoginCount);
+        Assert.Equal((1, 1), (world.Log.Count("the pool is full"), world.Log.Count("app/alice: back to normal")));
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_shared_limit_is_reported_and_the_probe_does_not_exceed_it()
+    {
+        await using var world = OrderTests.Start(settings: "max_db_connections = 2");
+        var jobs = new Jobs(world, 1).StartWorkers(workers: 10, seconds: 10);
+        world.Pooler.Diagnostics.Watch();
+        world.AdvanceSeconds(8);
+
+        Assert.StartsWith(
+            "app/alice: max_db_connections = 2 has been reached, and this pool has 2 server connections.",
+            GetSingleProblem(world, ProblemKind.Pool),
+            StringComparison.Ordinal
+        );
+        world.AdvanceSeconds(3);
+        Assert.Equal(2, world.Database.PeakSessions);
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task An_idle_transaction_is_reported_with_the_statements_that_hang_since()
+    {
+        await using var world = World.Start();
+        var job = Login(world, "nightly-job");
+        job.Execute("begin");
+        Login(world, "shop").SendQuery("sleep 20000");
+        world.Run();
+        Login(world, "shop").SendQuery("sleep 20000");
+        world.AdvanceSeconds(10);
+
+        Assert.Matches(
+            @"^app/alice: nightly-job \(client (\d+)\) has been idle in transaction for [\d.]+ s\. 1 statement has "
+                + @"been stuck since then, possibly on its locks\. 1 client is waiting for a server connection, "
+                + @"the oldest for [\d.]+ s\. KILL_CLIENT \1 ",
+            GetSingleProblem(world, ProblemKind.Transaction)
+        );
+        job.Execute("commit");
+        world.AdvanceSeconds(5);
+        Assert.Empty(GetActiveProblems(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_idle_transaction_that_holds_up_no_client_is_a_problem_only_when_it_is_old()
+    {
+        await using var world = World.Start();
+        world.Login().Execute("begin");
+        world.AdvanceSeconds(25);
+        Assert.Empty(GetActiveProblems(world));
+
+        world.AdvanceSeconds(15);
+        Assert.Matches(
+            @"^app/alice: client \d+ from \S+ has been idle in transaction for 3\d s",
+            GetSingleProblem(world, ProblemKind.Transaction)
+        );
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("session", "echo 1", "(session pooling)", "Set pool_mode = transaction")]
+    [InlineData("transaction", "create temp table t", "(temporary", "pinned_idle_timeout")]
+    public async Task Clients_that_keep_their_servers_are_reported_when_others_wait(
+        string mode,
+        string statement,
+        string reason,
+        string advice
+    )
+    {
+        await using var world = World.Start($"pool_mode = {mode}\ntransaction_state = pin");
+        var late = Login(world, "shop");
+        Login(world, "reports").Execute(statement);
+        Login(world, "reports").Execute(statement);
+        world.AdvanceSeconds(60);
+        Assert.Empty(GetActiveProblems(world));
+
+        late.SendQuery("echo late");
+        world.AdvanceSeconds(6);
+        var text = GetSingleProblem(world, ProblemKind.Pinned);
+        Assert.Contains(
+            $"clients are pinned to 2 of 2 server connections. reports holds 2 {reason}",
+            text,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(advice, text, StringComparison.Ordinal);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Clients_that_give_up_and_retry_are_reported_next_to_the_cause()
+    {
+        await using var world = OrderTests.Start();
+        var jobs = new Jobs(world, 1) { Attempts = 3 }.StartArrivals(perSecond: 160, seconds: 12);
+        world.AdvanceSeconds(12);
+
+        var problems = GetActiveProblems(world).OrderBy(problem => problem.Kind).ToArray();
+        Assert.Equal([ProblemKind.Pool, ProblemKind.Overload], problems.Select(problem => problem.Kind));
+        Assert.Matches(
+            @"^app/alice: clients are giving up: \d{3} requests per second are abandoned after 1 s, and \d\d complete\. "
+                + "The last one came from shop",
+            problems[1].Text
+        );
+        world.AdvanceSeconds(10);
+        Assert.Empty(GetActiveProblems(world));
+        OrderTests.End(world, jobs);
+    }
+
+    [Fact]
+    public async Task A_database_that_does_not_finish_logins_is_reported()
+    {
+        await using var world = World.Start();
+        world.Database.Behaviour = Scripted.LoginBehaviour.Silent;
+        world.BeginLogin();
+        world.AdvanceSeconds(6);
+
+        Assert.Contains(
+            "slow to accept new connections",
+            GetSingleProblem(world, ProblemKind.Pool),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("app = host=10.0.0.1")]
+    [InlineData("* = host=10.0.0.1")]
+    public async Task A_password_that_the_database_rejects_is_a_problem_until_a_login_succeeds(string entry)
+    {
+        await using var world = World.Start(new WorldOptions { Databases = entry });
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidPassword, "password authentication failed");
+        world.BeginLogin();
+        world.AdvanceSeconds(20);
+        Assert.Equal(
+            "app/alice: dcp cannot log in to the database: password authentication failed. "
+                + "Check the user's password in auth_file or in the entry.",
+            GetSingleProblem(world, ProblemKind.Login)
+        );
+
+        world.Database.Rejection = null;
+        world.Login();
+        Assert.Empty(GetActiveProblems(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_failing_auth_query_is_a_problem()
+    {
+        await using var world = World.Start("auth_type = md5\nauth_user = bob\nauth_query = fail 42501 $1");
+        world.BeginLogin("erin");
+
+        Assert.StartsWith(
+            "auth_query of app/bob fails, so clients cannot log in: told to fail.",
+            GetSingleProblem(world, ProblemKind.Login),
+            StringComparison.Ordinal
+        );
+        world.AdvanceSeconds(62);
+        Assert.Empty(GetActiveProblems(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_auth_user_without_a_password_is_reported()
+    {
+        await using var world = World.Start("auth_type = md5\nauth_user = keeper\nauth_query = secret $1");
+        world.Database.Method = LoginMethod.ScramSha256;
+        world.Database.Secrets["keeper"] = World.Password;
+        var client = world.BeginLogin("erin");
+
+        const string advice = "No password for user \"keeper\": add it to auth_file.";
+        Assert.EndsWith(advice, GetSingleProblem(world, ProblemKind.Login), StringComparison.Ordinal);
+        Assert.Equal(1, world.Log.Count(advice));
+        Assert.DoesNotContain("keeper", $"{client.Fatal?.Message} {client.Fatal?.Detail}", StringComparison.Ordinal);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Rejected_clients_are_one_problem_from_the_fifth_on()
+    {
+        await using var world = World.Start();
+        for (var i = 0; i < 4; i++)
+            world.BeginLogin(database: $"missing{i}");
+        Assert.Empty(GetActiveProblems(world));
+
+        world.BeginLogin(database: "gone\u001b[2J");
+        var text = GetSingleProblem(world, ProblemKind.Login);
+        Assert.Matches("^clients cannot log in: .*gone.*The most recent was .*/alice@", text);
+        Assert.DoesNotContain('\u001b', text);
+        world.AssertClean();
+    }
+
+    private static SimClient Login(World world, string application) =>
+        world.Login(parameters: ("application_name", application));
+
+    private static IEnumerable<Problem> GetActiveProblems(World world) =>
+        world.Pooler.Log.Problems.All.Where(problem => problem.Until is null);
+
+    private static string GetSingleProblem(World world, ProblemKind kind)
+    {
+        var problem = Assert.Single(GetActiveProblems(world));
+        Assert.True(problem.Kind == kind, problem.Text);
+        return problem.Text;
+    }
+}

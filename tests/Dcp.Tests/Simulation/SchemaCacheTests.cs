@@ -1,0 +1,252 @@
+using Dcp.Server.Config;
+using Dcp.Server.Sql;
+using Dcp.Tests.Simulation.Scripted;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// A pooler knows which functions, views and tables of a database may change a session, and resets after clients that
+/// use them.
+/// </summary>
+public sealed class SchemaCacheTests
+{
+    [Fact]
+    public async Task Only_a_statement_that_names_a_stateful_object_causes_a_reset()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
+        var client = world.Login();
+        client.Execute("echo other");
+        Assert.Equal(0, CountResets(world));
+
+        client.Execute("echo tenant_of");
+        Assert.Equal(1, CountResets(world));
+        Assert.Equal(1, world.Database.LoginCount);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_server_with_state_that_a_reset_cannot_remove_is_closed()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Database.Schema.Functions =
+        [
+            new("dblink_connect", Extension: "dblink", TakesRow: true),
+            new("other", TakesRow: true),
+        ];
+        var client = world.Login();
+        client.Execute("echo other");
+        client.Execute("echo other");
+        Assert.Equal(1, world.Database.LoginCount);
+
+        client.Execute("echo dblink_connect");
+        Assert.Empty(world.Database.Backends);
+        Assert.Equal("other", client.Execute("echo other").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_client_whose_session_has_changed_for_good_keeps_its_server_until_it_leaves()
+    {
+        await using var world = World.Start("default_pool_size = 2");
+        world.Database.Schema.Functions = [new("isn_weak")];
+        var (one, two) = (world.Login(), world.Login());
+        one.Execute("echo isn_weak(true)");
+        two.Execute("echo other");
+        Assert.Equal(2, world.Database.Backends.Count);
+        Assert.Equal(0, CountResets(world));
+
+        one.Terminate();
+        world.Run();
+        Assert.Single(world.Database.Backends);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_large_catalog_is_read_after_the_first_client_has_its_server()
+    {
+        await using var world = World.Start("default_pool_size = 2");
+        world.Database.Schema.Functions = [.. Enumerable.Range(0, 3001).Select(i => new ScriptedFunction($"f{i}"))];
+        world.Database.HangOn = "provolatile";
+        var client = world.Login();
+
+        // Until then, every statement is in doubt.
+        Assert.Equal("x", client.Execute("echo x").Row);
+        Assert.Equal(1, CountResets(world));
+        world.Database.Backends[0].Kill(null);
+        world.Database.Schema.Functions = [];
+        world.Database.HangOn = null;
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_function_that_a_client_creates_is_known_before_its_first_use()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var (one, two) = (world.Login(), world.Login());
+        two.Execute("echo tenant_of");
+        Assert.Equal(0, CountResets(world));
+
+        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
+        one.Execute("create function tenant_of");
+        var before = CountResets(world);
+        two.Execute("echo other");
+        Assert.Equal(before, CountResets(world));
+        two.Execute("echo tenant_of");
+        Assert.Equal(before + 1, CountResets(world));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("create function f() language sql as 'set app.tenant = 1'", "echo f(1)", 1)]
+    [InlineData("create function f() language sql as 'set app.tenant = 1'", "echo other", 0)]
+    [InlineData("create function f() language sql as 'select 1'", "echo f(1)", 0)]
+    [InlineData("create table t()", "echo t", 0)]
+    public async Task Until_the_next_reading_a_change_puts_in_doubt_only_what_it_touches(
+        string change,
+        string sql,
+        int probes
+    )
+    {
+        await using var world = World.Start("default_pool_size = 1");
+
+        // The next reading follows after a hundred times this.
+        world.Database.Schema.LoadDuration = TimeSpan.FromMilliseconds(10);
+        var client = world.BeginLogin();
+        world.AdvanceSeconds(0.5);
+        client.Execute(change);
+        var before = CountProbes().Length;
+        client.Execute(sql);
+
+        Assert.Equal(probes, CountProbes().Length - before);
+        Assert.All(CountProbes()[before..], probe => Assert.Contains("'app.tenant'", probe, StringComparison.Ordinal));
+        world.Database.Schema.Functions = [new("f", "begin null; end")];
+        world.AdvanceSeconds(3);
+        client.Execute(sql);
+        world.AdvanceSeconds(0.5);
+        before = CountProbes().Length;
+        client.Execute(sql);
+        Assert.Equal(before, CountProbes().Length);
+        world.AssertClean();
+
+        string[] CountProbes() => [.. world.Database.GetExecuted("SELECT 's'")];
+    }
+
+    [Fact]
+    public async Task An_unknown_function_is_in_doubt_until_the_catalog_shows_that_there_is_none()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Execute("echo alias(a, b)");
+        Assert.Equal(1, CountResets(world));
+
+        client.Execute("echo alias(a, b)");
+        Assert.Equal(1, CountResets(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_function_that_sets_a_named_setting_needs_a_probe_for_it_and_no_reset()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Database.Schema.Functions = [new("enter", "begin perform set_config('app.tenant', 'a', false); end")];
+        world.Login().Execute("echo enter(1)");
+
+        Assert.Equal(
+            [StateProbeSql.SelectSetting("app.tenant", Dialect.PostgreSql)],
+            world.Database.GetExecuted("SELECT 's'")
+        );
+        Assert.Equal(0, CountResets(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_function_created_outside_of_the_pooler_is_known_after_ten_seconds_of_use()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Execute("echo tenant_of");
+        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
+        world.AdvanceSeconds(10);
+        client.Execute("echo other");
+        Assert.Equal(0, CountResets(world));
+
+        client.Execute("echo tenant_of");
+        Assert.Equal(1, CountResets(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_schema_is_reloaded_only_after_a_change()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        world.Database.Schema.Functions = [new("other")];
+        var client = world.Login();
+        for (var i = 0; i < 5; i++)
+        {
+            client.Execute("echo x");
+            world.AdvanceSeconds(10);
+        }
+
+        Assert.Equal(1, CountSchemaLoads(world));
+        world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
+        client.Execute("echo x");
+        Assert.Equal(2, CountSchemaLoads(world));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_cached_schema_stays_in_use_if_the_server_is_lost_during_a_reload()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Execute("echo other");
+        world.AdvanceSeconds(10);
+        world.Database.HangOn = "txid_current_snapshot";
+        client.Execute("echo other");
+        world.Database.Backends[0].Kill(null);
+        world.Database.HangOn = null;
+        world.Run();
+
+        Assert.Equal("other", client.Execute("echo other").Row);
+        Assert.Equal(0, world.Log.Count("could not read the system catalogs"));
+        Assert.Equal((0, 2), (CountResets(world), world.Database.LoginCount));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_schema_load_that_fails_repeatedly_is_logged_once_and_backs_off()
+    {
+        await using var world = World.Start("default_pool_size = 1");
+        var client = world.Login();
+        client.Execute("echo other");
+        world.Database.HangOn = "txid_current_snapshot";
+        var failures = 0;
+        for (var seconds = 0; seconds < 300; seconds += 5)
+        {
+            world.AdvanceSeconds(5);
+            Assert.Equal("other", client.Execute("echo other").Row);
+            if (!world.Database.Queries[^1].Contains("txid_current_snapshot", StringComparison.Ordinal))
+                continue;
+            failures++;
+            world.Database.Backends[0].Kill(null);
+        }
+
+        // Without the backoff, there would be one in ten seconds.
+        Assert.InRange(failures, 8, 11);
+        Assert.Equal(1, world.Log.Count("could not read the system catalogs"));
+        world.Database.HangOn = null;
+        world.AdvanceSeconds(64);
+        client.Execute("echo other");
+        var before = CountResets(world);
+        client.Execute("echo other");
+        Assert.True(before > 0);
+        Assert.Equal(before, CountResets(world));
+        world.AssertClean();
+    }
+
+    private static long CountResets(World world) =>
+        world.Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.Resets));
+
+    private static int CountSchemaLoads(World world) => world.Database.Schema.LoadCount;
+}

@@ -1,0 +1,27 @@
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation.Scripted;
+
+/// <summary>
+/// Checks that a client that sends its name (<c>begin NAME</c>, <c>echo NAME-TOKEN</c>) is alone in its transaction.
+/// </summary>
+internal sealed class TransactionOwnerCheck
+{
+    private string? _name;
+
+    internal void Check(ScriptedStatement statement, TransactionStatus status)
+    {
+        if (statement.Verb == "begin")
+            _name = statement.Arguments is [not "ISOLATION" and var name, ..] ? name : null;
+        if (
+            status == TransactionStatus.Idle
+            || _name is null
+            // dcp's own, after the client has disconnected. Clients send their name.
+            || statement.Text == "ROLLBACK"
+            || statement.Verb is not ("begin" or "commit" or "rollback" or "echo")
+        )
+            return;
+        var sender = statement.Argument(0).Split('-')[0];
+        Assert.True(sender == _name, $"{sender} is in a transaction of {_name}");
+    }
+}

@@ -1,0 +1,254 @@
+using System.Text;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// Transactions that fail with 40001 run again as a whole (retry_transactions), if that changes no response.
+/// </summary>
+public sealed class TransactionRetryTests
+{
+    private const string ThreeRetries = "app = host=10.0.0.1 pool_size=1 retry_transactions=3";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_is_retried_and_its_client_does_not_notice(bool isExtended)
+    {
+        await using var world = Start(ThreeRetries);
+        var client = world.Login();
+        Assert.Equal("BEGIN", Execute(world, client, "begin", isExtended).Tag);
+        Assert.Equal("first", Execute(world, client, "echo first", isExtended).Row);
+        var response = Execute(world, client, "update one 2", isExtended);
+        Assert.Equal(("UPDATE 1", TransactionStatus.InTransaction), (response.Tag, response.Status));
+        Assert.Equal("second", Execute(world, client, "echo second", isExtended).Row);
+        Assert.Equal("COMMIT", Execute(world, client, "commit", isExtended).Tag);
+
+        string[] run = ["begin", "echo first", "update one 2"];
+        Assert.Equal(
+            [.. run, "ROLLBACK", .. run, "ROLLBACK", .. run, "echo second", "commit"],
+            world.Database.GetExecuted("").Where(sql => !sql.StartsWith("SELECT", StringComparison.Ordinal))
+        );
+        Assert.Equal((2, 1, 0), GetRetryCounts(world));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(3, "COMMIT", null)]
+    [InlineData(4, null, "40001")]
+    public async Task A_commit_that_fails_is_the_transactions_failure(int failures, string? tag, string? error)
+    {
+        await using var world = Start(ThreeRetries);
+        world.Database.FailingCommits = failures;
+        var client = world.Login();
+        Execute(world, client, "begin");
+        Execute(world, client, "echo first");
+        var response = Execute(world, client, "commit");
+
+        Assert.Equal((tag, error), (response.SqlState is null ? response.Tag : null, response.SqlState));
+        Assert.Equal(TransactionStatus.Idle, response.Status);
+        Assert.Equal(4, world.Database.GetExecuted("echo first").Count());
+        Assert.Equal((3, tag is null ? 0 : 1, tag is null ? 1 : 0), GetRetryCounts(world));
+        Assert.Equal("fine", Execute(world, client, "echo fine").Row);
+        world.AssertClean();
+    }
+
+    /// <summary>Results that the client has already received must stay true, because it may have used them.</summary>
+    [Theory]
+    [InlineData("update one 1", TransactionStatus.Failed)]
+    [InlineData("commit", TransactionStatus.Idle)]
+    public async Task Another_response_than_before_leaves_the_failure_to_the_client(
+        string last,
+        TransactionStatus status
+    )
+    {
+        await using var world = Start(ThreeRetries);
+        world.Database.FailingCommits = last == "commit" ? 1 : 0;
+        var client = world.Login();
+        Execute(world, client, "begin");
+        Assert.Equal("1", Execute(world, client, "tick").Row);
+        var response = Execute(world, client, last);
+
+        Assert.Equal(("40001", status), (response.SqlState, response.Status));
+        Assert.Equal((1, 0, 1), GetRetryCounts(world));
+        if (status == TransactionStatus.Failed)
+        {
+            Assert.Equal(SqlState.InFailedTransaction, Execute(world, client, "echo no").SqlState);
+            Assert.Equal("ROLLBACK", Execute(world, client, "rollback").Tag);
+        }
+
+        Assert.Equal("fine", Execute(world, client, "echo fine").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task After_the_last_retry_the_client_gets_the_error()
+    {
+        await using var world = Start(ThreeRetries);
+        var client = world.Login();
+        Execute(world, client, "begin");
+        var response = Execute(world, client, "update one 9");
+        Assert.Equal(("40001", TransactionStatus.Failed), (response.SqlState, response.Status));
+        Assert.Equal(4, world.Database.Conflicts["one"]);
+        Assert.Equal((3, 0, 1), GetRetryCounts(world));
+        Execute(world, client, "rollback");
+
+        Execute(world, client, "begin");
+        Assert.Equal("UPDATE 1", Execute(world, client, "update two 3").Tag);
+        Execute(world, client, "commit");
+        Assert.Equal((6, 1, 1), GetRetryCounts(world));
+        world.AssertClean();
+    }
+
+    /// <summary>A statement with a name outlives the transaction in which it was prepared.</summary>
+    [Fact]
+    public async Task Statements_that_were_prepared_within_it_are_prepared_once_more()
+    {
+        await using var world = Start(ThreeRetries);
+        var client = world.Login();
+        Execute(world, client, "begin");
+        Assert.Equal("hello you", ExecutePrepared(world, client, "echo hello $1", "you").Row);
+        Assert.Equal("UPDATE 1", Execute(world, client, "update one 1").Tag);
+        Assert.Equal("hello again", ExecutePrepared(world, client, null, "again").Row);
+        Execute(world, client, "commit");
+        Assert.Equal("hello there", ExecutePrepared(world, client, null, "there").Row);
+        Assert.Equal((1, 1, 0), GetRetryCounts(world));
+        world.AssertClean();
+    }
+
+    /// <summary>A committed change must not be executed twice.</summary>
+    [Theory]
+    [InlineData("begin; echo a; commit; begin", "update one 1")]
+    [InlineData("begin", "echo a; commit; begin; update one 1")]
+    [InlineData("echo a", "echo a; update one 1")]
+    public async Task A_transaction_after_a_committed_change_is_not_replayed(string first, string second)
+    {
+        await using var world = Start(ThreeRetries);
+        var client = world.Login();
+        Execute(world, client, first);
+        Assert.Equal("40001", Execute(world, client, second).SqlState);
+        Execute(world, client, "rollback");
+
+        Assert.Equal((0, 0, 0), GetRetryCounts(world));
+        Assert.Equal(1, world.Database.Conflicts["one"]);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("set TimeZone to 'Asia/Tokyo'", "what the session is told of it")]
+    [InlineData("rows 100 1000", "a long answer")]
+    [InlineData("copy out 10 10", "a copy")]
+    [InlineData("LONG", "a long request")]
+    public async Task A_transaction_that_cannot_be_kept_is_not_retried(string sql, string reason)
+    {
+        await using var world = Start(ThreeRetries);
+        var client = world.Login();
+        Execute(world, client, "begin");
+        Assert.Null(Execute(world, client, sql == "LONG" ? $"echo {new string('x', 70_000)}" : sql).Error);
+        Assert.True(Execute(world, client, "update one 1").SqlState == "40001", reason);
+        Execute(world, client, "rollback");
+        Assert.Equal((0, 0, 0), GetRetryCounts(world));
+        Assert.Equal("fine", Execute(world, client, "echo fine").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Retries_are_enabled_per_database_and_user()
+    {
+        await using var world = World.Start(
+            new WorldOptions
+            {
+                Databases = "app = host=10.0.0.1\nother = host=10.0.0.1 retry_transactions=1",
+                Users = "alice = retry_transactions=2\nbob = retry_transactions=0",
+            }
+        );
+        Assert.Equal(("UPDATE 1", 2), Try("alice", "app", 2));
+        Assert.Equal(("40001", 0), Try("bob", "other", 1));
+        world.AssertClean();
+
+        (string, long) Try(string user, string database, int failures)
+        {
+            var client = world.Login(user, database);
+            Execute(world, client, "begin");
+            var response = Execute(world, client, $"update {user} {failures}");
+            Execute(world, client, "rollback");
+            var pool = world.Pools.All.Single(pool => pool.User.Name == user);
+            Counters sum = new();
+            foreach (var counters in pool.CountersByReactor)
+                counters.AddTo(sum);
+            return (response.SqlState ?? response.Tag, sum.TransactionRetries);
+        }
+    }
+
+    [Fact]
+    public async Task A_cancel_request_between_two_attempts_ends_the_retry()
+    {
+        await using var world = Start("app = host=10.0.0.1 pool_size=1 retry_transactions=100");
+        var client = world.Login();
+        Execute(world, client, "begin");
+        client.SendQuery("update one 1000");
+        world.AdvanceSeconds(0.2);
+        world.Cancel(client);
+        world.AdvanceSeconds(0.2);
+        Assert.Equal(SqlState.QueryCanceled, client.ReadResponse().SqlState);
+        Execute(world, client, "rollback");
+        Assert.Equal("fine", Execute(world, client, "echo fine").Row);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_or_server_that_disconnects_during_a_retry_leaves_nothing_behind(bool isClient)
+    {
+        await using var world = Start("app = host=10.0.0.1 pool_size=1 retry_transactions=100");
+        var client = world.Login();
+        Execute(world, client, "begin");
+        client.SendQuery("update one 1000");
+        world.AdvanceSeconds(0.2);
+        if (isClient)
+            client.Abort();
+        else
+            world.Database.Backends[0].Kill(null);
+        world.AdvanceSeconds(0.2);
+        if (!isClient)
+            Assert.Equal(SqlState.ConnectionFailure, client.Fatal?.SqlState);
+        Assert.Equal("fine", world.Login().Execute("echo fine").Row);
+        world.AssertClean();
+    }
+
+    private static World Start(string databases) => World.Start(new WorldOptions { Databases = databases });
+
+    private static SimResponse Execute(World world, SimClient client, string sql, bool isExtended = false)
+    {
+        if (isExtended)
+            client.SendExtended(sql);
+        else
+            client.SendQuery(sql);
+        world.AdvanceSeconds(1);
+        return client.ReadResponse();
+    }
+
+    private static SimResponse ExecutePrepared(World world, SimClient client, string? sql, string value)
+    {
+        client.Send(output =>
+        {
+            if (sql is not null)
+                FrontendMessages.WriteParse(output, "mine", sql);
+            FrontendMessages.WriteBind(output, "", "mine", [], [Encoding.UTF8.GetBytes(value)], []);
+            FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteSync(output);
+        });
+        world.AdvanceSeconds(1);
+        return client.ReadResponse();
+    }
+
+    private static (long Retries, long Recovered, long GivenUp) GetRetryCounts(World world)
+    {
+        Counters sum = new();
+        foreach (var counters in world.Pools.All[0].CountersByReactor)
+            counters.AddTo(sum);
+        return (sum.TransactionRetries, sum.TransactionsRecovered, sum.TransactionRetriesExhausted);
+    }
+}

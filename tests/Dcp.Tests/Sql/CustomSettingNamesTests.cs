@@ -1,0 +1,101 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Sql;
+
+public sealed class CustomSettingNamesTests
+{
+    private readonly CustomSettingNames _names = new();
+
+    [Theory]
+    [InlineData("set app.tenant = 'a'", "app.tenant")]
+    [InlineData("SET SESSION \"App\".tenant TO a", "App.tenant")]
+    [InlineData("set \"app.tenant\" = 'a'", "app.tenant")]
+    [InlineData("set app.tenant.name = 'a'; reset other.one", "app.tenant.name other.one")]
+    [InlineData("select set_config('app.tenant', x, false) from t", "app.tenant")]
+    [InlineData("do $$begin perform set_config('app.tenant', 'a', false); end$$", "app.tenant")]
+    [InlineData("do $$begin set app.a = 1; SET SESSION \"app\".\"b\" = 1; end$$", "app.a app.b")]
+    [InlineData("do $$begin execute 'set app.tenant = 1'; end$$", "app.tenant")]
+    [InlineData("do 'begin perform set_config(''app.tenant'', ''a'', false); end'", "app.tenant")]
+    [InlineData("create function f() language sql as $$select set_config('app.tenant', 'a', false)$$", "app.tenant")]
+    [InlineData("CREATE OR REPLACE PROCEDURE f() AS 'begin set app.tenant = 1; end' LANGUAGE plpgsql", "app.tenant")]
+    [InlineData("create table t(a text default 'set app.tenant = 1')", "")]
+    [InlineData("set session.user_id = 1; set local.a = 1; reset session.b", "local.a session.b session.user_id")]
+    [InlineData("set session session.a = 1; set local local.b = 1", "session.a")]
+    [InlineData("set app.tenant from current", "app.tenant")]
+    [InlineData("set work_mem = '5MB'", "")]
+    [InlineData("set local app.tenant = 'a'", "")]
+    [InlineData("do $$begin set local app.tenant = 1; update t set a = b.c; end$$", "")]
+    [InlineData("select 'set app.tenant = 1'", "")]
+    public void A_custom_setting_that_a_statement_sets_is_known_by_name(string sql, string expected)
+    {
+        var effects = Analyze(sql).AllEffects;
+
+        Assert.Equal(expected, string.Join(' ', _names.All));
+        Assert.False(effects.HasFlag(StateEffects.UnknownSettingName));
+    }
+
+    [Fact]
+    public void A_name_is_kept_once_whatever_its_case()
+    {
+        _names.TryAdd("app.tenant");
+        _names.TryAdd("APP.Tenant");
+        _names.TryAdd("work_mem");
+
+        Assert.Equal(["app.tenant"], _names.All);
+    }
+
+    [Fact]
+    public void A_setting_beyond_the_limit_of_names_is_hidden()
+    {
+        for (var i = 0; i < CustomSettingNames.MaxCount; i++)
+            Assert.True(_names.TryAdd($"app.n{i}"));
+        Assert.Equal("Settings", GetEffects("set app.n0 = 1"));
+        Assert.Equal("Settings, UnknownSettingName", GetEffects("set app.other = 1"));
+        Assert.Equal("Settings, UnknownSettingName", GetEffects("select set_config('app.other', '1', false)"));
+        Assert.Equal("Settings, UnknownSettingName", GetEffects("do $$begin set app.other = 1; end$$"));
+        Assert.False(_names.IsMissingFunctionSettings);
+
+        var defined = Analyze("create function f() language sql as 'select set_config(''app.other'', ''1'', false)'");
+        Assert.True(Assert.Single(defined.Details!.SchemaChanges).Effects.HasFlag(StateEffects.UnknownSettingName));
+        _names.AddFromFunction("app.other");
+        Assert.True(_names.IsMissingFunctionSettings);
+        Assert.Equal(CustomSettingNames.MaxCount, _names.All.Count);
+        Assert.DoesNotContain("app.other", _names.All);
+
+        string GetEffects(string sql) => Analyze(sql).AllEffects.ToString();
+    }
+
+    [Fact]
+    public void A_name_that_is_too_long_is_flagged_and_not_stored()
+    {
+        Assert.True(_names.TryAdd($"{new string('a', 63)}.{new string('b', 63)}"));
+        Assert.False(_names.TryAdd($"{new string('a', 64)}.{new string('b', 63)}"));
+        Assert.Single(_names.All);
+    }
+
+    /// <summary>A name that is missing would never be asked for: the next client would have its value.</summary>
+    [Fact]
+    public void Names_that_come_at_once_are_all_kept()
+    {
+        for (var round = 0; round < 50; round++)
+        {
+            CustomSettingNames names = new();
+            Parallel.For(0, CustomSettingNames.MaxCount, i => names.TryAdd($"app.n{i}"));
+            Assert.Equal(CustomSettingNames.MaxCount, names.All.Count);
+        }
+    }
+
+    [Fact]
+    public void A_name_that_the_database_reads_differently_is_hidden()
+    {
+        Assert.True(Analyze($"set app.{new string('a', 64)} = 1").AllEffects.HasFlag(StateEffects.UnknownSettingName));
+        Assert.True(
+            TestSchema
+                .Analyze("set app.größe = 1", rules: LexerRules.NonUtf8)
+                .AllEffects.HasFlag(StateEffects.UnknownSettingName)
+        );
+    }
+
+    private SqlAnalysis Analyze(string sql) =>
+        TestSchema.Analyze(sql, SchemaEffects.CreateEmpty(_names, routesReads: false));
+}

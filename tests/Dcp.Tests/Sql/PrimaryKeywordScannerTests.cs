@@ -1,0 +1,77 @@
+using System.Text;
+using CsCheck;
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Sql;
+
+public sealed class PrimaryKeywordScannerTests
+{
+    private const string Filler = " customer.id, 'list' = uuid, merged_at ";
+
+    private static readonly string[] s_words =
+    [
+        "insert",
+        "UPDATE",
+        "delete",
+        "Merge",
+        "for",
+        "update",
+        "for no key update",
+        "share",
+        "pg_stat_activity",
+        "\"pg_locks\"",
+        "txid_current",
+        "inet_server_addr",
+        "last_value",
+        "updated_at",
+        "performer",
+        "7",
+        "'",
+        "\"",
+        ".",
+        ", ",
+        " ",
+        " ",
+        "é",
+        "$",
+        "/*",
+        "*/",
+    ];
+
+    [Theory]
+    [InlineData("insert")]
+    [InlineData("Update")]
+    [InlineData("DELETE")]
+    [InlineData("merge")]
+    [InlineData("upsert")]
+    [InlineData("for")]
+    [InlineData("pg_")]
+    [InlineData("txid_")]
+    [InlineData("inet_server")]
+    [InlineData("last_value")]
+    public void Finds_the_word_wherever_it_is(string word)
+    {
+        Assert.False(MayBeIn(Filler));
+        for (var length = 0; length <= Filler.Length; length++)
+        {
+            Assert.True(MayBeIn($"{Filler[..length]} {word} {Filler}"));
+            Assert.True(MayBeIn($"{Filler[..length]} {word}"));
+            Assert.False(MayBeIn($"{Filler[..length]}a{word} {Filler}"));
+        }
+    }
+
+    [Fact]
+    public void A_text_without_marks_is_a_read_word_by_word() =>
+        Gen.Int[0, s_words.Length - 1]
+            .Array[0, 12]
+            .Select(words => $"select {string.Concat(words.Select(word => s_words[word]))}\0")
+            .Seeded()
+            .Sample(text =>
+                MayBeIn(text)
+                || !SqlAnalyzer
+                    .Analyze(Encoding.UTF8.GetBytes(text), default, TestSchema.Trusting)
+                    .HasAny(SqlTraits.RequiresPrimary)
+            );
+
+    private static bool MayBeIn(string text) => PrimaryKeywordScanner.MayContain(Encoding.UTF8.GetBytes(text));
+}

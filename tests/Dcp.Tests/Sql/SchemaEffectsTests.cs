@@ -1,0 +1,229 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Sql;
+
+public sealed class SchemaEffectsTests
+{
+    private const string SetsTenant = "begin perform set_config('app.tenant', name, false); end";
+    private const StateEffects NotResettable = StateEffects.Unknown | StateEffects.NotResettable;
+
+    private static readonly SchemaEffects s_names = Tenants
+        .AddTrigger("Audit log", "set_tenant")
+        .AddView("größe", "set_tenant")
+        .AddView("set_tenant", "set_tenant")
+        .AddCFunction("dblink_connect", "dblink")
+        .BuildEffects();
+
+    private static readonly SchemaEffects s_functions = new TestSchema()
+        .AddCFunction("set_limit")
+        .AddCFunction("dblink", "dblink")
+        .AddCFunction("isn_weak")
+        .BuildEffects();
+
+    private static TestSchema Tenants => new TestSchema().AddFunction("set_tenant", SetsTenant);
+
+    [Theory]
+    [InlineData("select set_tenant('a')")]
+    [InlineData("SELECT SET_TENANT('a')")]
+    [InlineData("select\"set_tenant\"('a')")]
+    [InlineData("select app.set_tenant('a')")]
+    [InlineData("select \"App\".\"set_tenant\" ('a')")]
+    [InlineData("select 1 from t where x=set_tenant(y)")]
+    [InlineData("set_tenant")]
+    [InlineData("select * from größe")]
+    [InlineData("select * from \"größe\"")]
+    public void A_name_is_found_however_it_is_written(string sql) =>
+        Assert.Equal(StateEffects.Settings, GetEffects(s_names, sql));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("select 1")]
+    [InlineData("select reset_tenant('a')")]
+    [InlineData("select set_tenants('a')")]
+    [InlineData("select set_tenant_2('a')")]
+    [InlineData("select set_tenant$('a')")]
+    [InlineData("select set, tenant from t")]
+    [InlineData("select set_ tenant")]
+    public void A_name_that_is_a_part_of_another_word_is_not_found(string sql) =>
+        Assert.Equal(
+            sql.Contains('(', StringComparison.Ordinal) ? StateEffects.Unknown : default,
+            GetEffects(s_names, sql)
+        );
+
+    [Theory]
+    [InlineData("select set_limit(0.9)", "Unknown")]
+    [InlineData("select public.\"set_limit\" (0.9)", "Unknown")]
+    [InlineData("select SET_LIMIT\n(0.9)", "Unknown")]
+    [InlineData("select set_limit -- how much\n(0.9)", "Unknown")]
+    [InlineData("select set_limit/**/(0.9)", "Unknown")]
+    [InlineData("select (0.9::real).set_limit", "Unknown")]
+    [InlineData("select (0.9::real)./**/set_limit", "Unknown")]
+    [InlineData("select (0.9::real) . \"set_limit\" from t", "Unknown")]
+    [InlineData("do 'begin perform set_limit(0.9); end'", "Unknown")]
+    [InlineData("select U&\"set\\005flimit\"(0.9)", "Unknown, NotResettable")]
+    [InlineData("select * from dblink('select 1')", "Unknown, NotResettable")]
+    [InlineData("select isn_weak(true)", "Unknown, NotResettable, NotRestorable")]
+    [InlineData("select 1; select isn_weak(true)", "Unknown, NotResettable, NotRestorable")]
+    [InlineData("select set_limit, isn_weak from t where \"set_limit\" = 1 and t.set_limit in (1, 2)", "None")]
+    [InlineData("select 1; select set_limit from t", "None")]
+    [InlineData("select 1; select \"public\".\"User\".\"set_limit\", app.s_42.t.set_limit from t", "None")]
+    [InlineData("insert into set_limits values (1), (2)", "None")]
+    public void A_function_counts_where_it_is_called(string sql, string effects) =>
+        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_functions, sql));
+
+    [Theory]
+    [InlineData("select enter('a')", "ChangesScope")]
+    [InlineData("select 1; select enter('a')", "ChangesScope")]
+    [InlineData("insert into visit values (1)", "ChangesScope")]
+    [InlineData("select enter('a'), set_limit(0.9)", "Unknown, ChangesScope")]
+    [InlineData("select enter from t", "None")]
+    public void Effects_on_one_transaction_change_how_later_texts_are_read(string sql, string expected)
+    {
+        var names = new TestSchema()
+            .AddFunction("enter", "begin set local search_path = a; end")
+            .AddTrigger("visit", "enter")
+            .AddCFunction("set_limit")
+            .BuildEffects();
+        Assert.Equal(expected, GetEffects(names, sql).ToString());
+    }
+
+    [Fact]
+    public void A_function_is_found_however_short_its_name_is()
+    {
+        var names = new TestSchema().AddCFunction("f").AddCFunction("of").AddFunction("g", "begin end").BuildEffects();
+        foreach (var sql in (string[])["select f(1)", "select (1)+f(1)", "select a,of (1)", "select\tf\t(1)"])
+            Assert.Equal(StateEffects.Unknown, GetEffects(names, sql));
+        Assert.True(TestSchema.Analyze("select g(1) from f", names).IsPlain);
+    }
+
+    [Fact]
+    public void The_effects_of_several_names_are_combined()
+    {
+        const StateEffects both = StateEffects.Settings | StateEffects.Listens;
+        var names = Tenants
+            .AddFunction("l", "begin listen a; end")
+            .AddTrigger("Audit log", "l")
+            .AddView("a", "set_tenant")
+            .AddView("A", "l")
+            .BuildEffects();
+        Assert.Equal(both, GetEffects(names, "insert into \"Audit log\" select set_tenant('a')"));
+        Assert.Equal(both, GetEffects(names, "select a"));
+    }
+
+    [Theory]
+    [InlineData("*")]
+    [InlineData("店")]
+    [InlineData("\" \"")]
+    public void A_name_without_ASCII_letters_is_found(string name)
+    {
+        var names = Tenants.AddView(name, "set_tenant").BuildEffects();
+        Assert.Equal(StateEffects.Settings, GetEffects(names, $"select * from {Quote.Identifier(name)}"));
+        Assert.Equal(StateEffects.None, GetEffects(names, "select 1"));
+    }
+
+    [Fact]
+    public void A_name_with_escapes_may_be_any_function()
+    {
+        foreach (var names in (SchemaEffects[])[Tenants.BuildEffects(), s_names, SchemaEffects.Untracked])
+            Assert.Equal(
+                names == s_names ? NotResettable : StateEffects.Unknown,
+                GetEffects(names, """select U&"set\005Ftenant"('a')""")
+            );
+    }
+
+    /// <summary>An operator puts every statement in doubt. A reset is enough for that, but not for dblink.</summary>
+    [Fact]
+    public void Lasting_effects_are_found_although_every_statement_is_in_doubt()
+    {
+        var names = Tenants.AddOperator("set_tenant").AddCFunction("dblink_connect", "dblink").BuildEffects();
+
+        Assert.Equal(StateEffects.Settings | NotResettable, GetEffects(names, "select dblink_connect('x')"));
+        Assert.Equal(StateEffects.Settings, GetEffects(names, "select 1"));
+    }
+
+    [Theory]
+    [InlineData("select * from \"Audit log\"", "None")]
+    [InlineData("insert into \"Audit log\" values (1)", "Settings")]
+    [InlineData("with x as (delete from \"Audit log\" returning 1) select * from x", "Settings")]
+    [InlineData("select 1; delete from \"Audit log\"", "Settings")]
+    [InlineData("select set_tenant('a')", "Settings")]
+    [InlineData("select dblink_connect('x')", "Unknown, NotResettable")]
+    [InlineData("insert into t values (1)", "None")]
+    public void A_tables_effect_on_writers_does_not_count_for_readers(string sql, string effects) =>
+        Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_names, sql));
+
+    [Fact]
+    public void Lasting_effects_are_found_before_the_catalog_was_read()
+    {
+        var names = SchemaEffects.CreateUnknown(new CustomSettingNames());
+        Assert.Equal(StateEffects.None, GetEffects(names, ""));
+        Assert.Equal(StateEffects.Unknown, GetEffects(names, "select 1"));
+        Assert.Equal(StateEffects.Unknown, GetEffects(names, "select set_limit(0.9)"));
+        Assert.Equal(NotResettable | StateEffects.NotRestorable, GetEffects(names, "select isn_weak(true)"));
+    }
+
+    [Fact]
+    public void Without_effects_no_table_is_looked_up()
+    {
+        Assert.False(SchemaEffects.Untracked.HasWriteEffects);
+        Assert.True(SchemaEffects.CreateUnknown(new CustomSettingNames()).HasReadEffects);
+        Assert.Equal(StateEffects.None, GetEffects(SchemaEffects.Untracked, "select set_tenant('a')"));
+    }
+
+    [Theory]
+    [InlineData("select a()", "calls a, which calls b, which calls set_tenant, which sets app.tenant")]
+    [InlineData("call b()", "calls b, which calls set_tenant, which sets app.tenant")]
+    [InlineData("table v", "uses v, which calls set_tenant, which sets app.tenant")]
+    [InlineData(
+        "delete from over_t",
+        "writes to over_t, which writes to t, which calls set_tenant, which sets app.tenant"
+    )]
+    [InlineData("copy t (stdout) from stdin", "writes to t, which calls set_tenant, which sets app.tenant")]
+    [InlineData(
+        "do 'begin open c for delete from t returning 1; end'",
+        "writes to t, which calls set_tenant, which sets app.tenant"
+    )]
+    [InlineData(
+        "select any_table('a')",
+        "calls any_table, which runs dynamic SQL on any table, which writes to t, which calls set_tenant, which "
+            + "sets app.tenant"
+    )]
+    public void An_effect_reaches_all_that_use_it_with_its_reason(string sql, string reason)
+    {
+        var names = Tenants
+            .AddFunction("a", "begin perform b(); end")
+            .AddFunction("b", "begin perform a(), set_tenant('a'); end")
+            .AddFunction("any_table", "begin execute format('delete from %I', name); end")
+            .AddView("v", "set_tenant")
+            .AddTrigger("t", "set_tenant")
+            .AddTableView("over_t", "t")
+            .BuildEffects();
+        var analysis = TestSchema.Analyze(sql, names);
+
+        Assert.Equal((StateEffects.None, StateEffects.Settings), (analysis.Effects, analysis.IndirectEffects));
+        Assert.Equal(["app.tenant"], analysis.Details!.Settings);
+        Assert.Equal(reason, analysis.Details.StateCause?.Reason);
+    }
+
+    [Theory]
+    [InlineData("select fresh(1)")]
+    [InlineData("select distinct on (a) fresh(a) from t")]
+    [InlineData("select 1 operator(pg_catalog.+) fresh(1)")]
+    [InlineData("select * from t, fresh(a) as (b int)")]
+    public void An_unknown_function_is_in_doubt(string sql)
+    {
+        var analysis = TestSchema.Analyze(sql, s_functions);
+        Assert.Equal(StateEffects.Unknown, analysis.AllEffects);
+        Assert.Equal([NameKey.From("fresh")], analysis.Details!.UnknownCalls);
+    }
+
+    [Fact]
+    public void A_function_that_is_declared_harmless_passes_nothing_on() =>
+        Assert.Equal(
+            StateEffects.None,
+            GetEffects(Tenants.AddView("v", "set_tenant").BuildEffects(harmless: "app.set_tenant"), "table v")
+        );
+
+    private static StateEffects GetEffects(SchemaEffects names, string sql) =>
+        TestSchema.Analyze(sql, names).AllEffects;
+}

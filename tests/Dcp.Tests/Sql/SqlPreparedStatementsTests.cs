@@ -1,0 +1,107 @@
+using System.Text;
+using Dcp.Server.Sql;
+
+namespace Dcp.Tests.Sql;
+
+public sealed class SqlPreparedStatementsTests
+{
+    [Theory]
+    [InlineData("prepare a as select 1", "a", "prepare a as select 1")]
+    [InlineData("prepare a as select 1; prepare b as select ';'; ", "b", "prepare b as select ';'")]
+    [InlineData("select 1; /* ; */ PREPARE \"A b\"(int) AS select $1;", "A b", "PREPARE \"A b\"(int) AS select $1")]
+    [InlineData("prepare A as select 1; deallocate a; prepare a as select 2", "a", "prepare a as select 2")]
+    [InlineData("prepare a as select 1", "b", null)]
+    public void A_prepare_is_found_in_the_string_that_it_came_in(string sql, string name, string? expected) =>
+        Assert.Equal(expected, SqlPreparedStatement.ExtractPrepare(sql, name));
+
+    [Fact]
+    public void Removal_drops_unwanted_and_changed_statements()
+    {
+        var desired = SqlPreparedStatements.From([
+            Text("a", "prepare a as select 1"),
+            Text("b", "prepare b as select 2"),
+        ]);
+        var present = SqlPreparedStatements.From([
+            Text("a", "prepare a as select 1"),
+            Text("b", "prepare b as select 1"),
+            Text("c\"", "prepare \"c\"\"\" as select 1"),
+        ]);
+
+        Assert.Equal(["b", "c\""], present.FindObsolete(desired));
+        Assert.False(present.CanServe(desired));
+        Assert.True(SqlPreparedStatements.From(desired.All).CanServe(desired));
+        Assert.Same(SqlPreparedStatements.Empty, SqlPreparedStatements.From([]));
+    }
+
+    [Fact]
+    public void A_statement_serves_only_clients_that_prepared_it_earlier_with_the_same_settings()
+    {
+        var (earlier, later) = (Text("a", "prepare a as table t"), Text("a", "prepare a as table t"));
+
+        Assert.True(later.CanServe(earlier));
+        Assert.False(earlier.CanServe(later));
+        Assert.False((later with { Scope = [new("TimeZone", "UTC")] }).CanServe(earlier));
+    }
+
+    [Theory]
+    [InlineData("select 'now'::date", false, false)]
+    [InlineData("select timestamp 'Tomorrow 10:00'", false, false)]
+    [InlineData("select now(), 'nowhere'", false, true)]
+    [InlineData("select '2024-03-01'::timestamptz", true, false)]
+    [InlineData("select 1", true, true)]
+    public void A_statement_is_portable_unless_a_literal_would_be_read_differently(
+        string sql,
+        bool isUnsure,
+        bool expected
+    )
+    {
+        var unsure = isUnsure ? ParseDependencies.Literals : ParseDependencies.None;
+        Assert.Equal(expected, SqlPreparedStatement.Create("a", $"prepare a as {sql}", [], unsure).IsPortable);
+    }
+
+    [Theory]
+    [InlineData("deallocate a", "a")]
+    [InlineData(" DEALLOCATE PREPARE \"_pg3_1\" ;", "_pg3_1")]
+    [InlineData("Deallocate _PG3_1", "_pg3_1")]
+    [InlineData("/* by name */ deallocate a", "a")]
+    [InlineData("-- by name\n deallocate a", "a")]
+    [InlineData("deallocate all", null)]
+    [InlineData("deallocate a; select 1", null)]
+    [InlineData("deallocate", null)]
+    [InlineData("deallocated", null)]
+    public void A_deallocate_of_one_name_is_known(string sql, string? expected)
+    {
+        var name = TestSchema.Analyze(sql).Details?.DeallocatedName;
+
+        Assert.Equal(expected, name is null ? null : Encoding.UTF8.GetString(name));
+    }
+
+    [Theory]
+    [InlineData("/* all */ deallocate all", true)]
+    [InlineData("/* all */ discard all", true)]
+    [InlineData("/* discard all */ select 1", false)]
+    public void A_comment_does_not_hide_that_all_statements_go(string sql, bool expected) =>
+        Assert.Equal(expected, TestSchema.Analyze(sql).HasAny(SqlTraits.DeallocatesStatements));
+
+    [Fact]
+    public void A_long_name_is_cut_between_letters()
+    {
+        var start = new string('a', 60);
+        var sql = $"prepare {start}😀 as select 1";
+
+        Assert.Equal(sql, SqlPreparedStatement.ExtractPrepare(sql, start));
+    }
+
+    /// <summary>CockroachDB lists each as it was understood, and leaves quotes out that the name needs.</summary>
+    [Theory]
+    [InlineData("MyStmt", "PREPARE MyStmt AS SELECT 1", "PREPARE \"MyStmt\" AS SELECT 1")]
+    [InlineData("my-stmt", "PREPARE my-stmt (INT8) AS SELECT $1", "PREPARE \"my-stmt\" (INT8) AS SELECT $1")]
+    [InlineData("a \"b\"", "PREPARE a \"b\" AS SELECT 1", "PREPARE \"a \"\"b\"\"\" AS SELECT 1")]
+    [InlineData("mine", "PREPARE mine AS SELECT 1", "PREPARE mine AS SELECT 1")]
+    [InlineData("MyStmt", "prepare \"MyStmt\" as select 1", "prepare \"MyStmt\" as select 1")]
+    public void A_text_that_is_listed_prepares_the_same_name_again(string name, string listed, string expected) =>
+        Assert.Equal(expected, Text(name, listed).Sql);
+
+    private static SqlPreparedStatement Text(string name, string listed) =>
+        SqlPreparedStatement.Create(name, listed, []);
+}

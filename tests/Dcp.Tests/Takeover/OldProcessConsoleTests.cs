@@ -1,0 +1,15 @@
+using Dcp.Server.Takeover;
+
+namespace Dcp.Tests.Takeover;
+
+public sealed class OldProcessConsoleTests
+{
+    [Theory]
+    [InlineData(1000u, 1000u, true)]
+    [InlineData(0u, 1000u, true)]
+    [InlineData(1001u, 1000u, false)]
+    [InlineData(1001u, 0u, false)]
+    [InlineData(null, 0u, false)]
+    public void Only_our_own_user_s_process_and_root_s_can_be_taken_over(uint? peer, uint own, bool isTrusted) =>
+        Assert.Equal(isTrusted, OldProcessConsole.IsTrusted(peer, own));
+}

@@ -1,0 +1,130 @@
+using CsCheck;
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+
+namespace Dcp.Tests.Targets;
+
+public sealed class HealthTrackerTests
+{
+    private static readonly CheckConfig s_config = new()
+    {
+        Interval = TimeSpan.FromSeconds(2),
+        FastInterval = TimeSpan.FromSeconds(1),
+        DownInterval = TimeSpan.FromSeconds(5),
+        Rise = 2,
+        Fall = 3,
+    };
+
+    [Fact]
+    public void A_new_target_is_up_and_its_first_check_decides()
+    {
+        HealthTracker good = new(s_config);
+        HealthTracker bad = new(s_config);
+        Assert.True(good.Report.IsUp);
+
+        Assert.Equal(HealthChange.None, Pass(good));
+        Assert.Equal(HealthChange.WentDown, Fail(bad));
+
+        Assert.Equal((HealthState.Up, HealthState.Down), (good.Report.State, bad.Report.State));
+    }
+
+    [Fact]
+    public void A_target_goes_down_after_fall_failures_in_a_row_and_up_after_rise_passes()
+    {
+        HealthTracker machine = new(s_config);
+        Pass(machine);
+        List<string> actual = [];
+        foreach (var letter in "ffpffffpfpp")
+        {
+            var change = letter == 'p' ? Pass(machine) : Fail(machine);
+            actual.Add($"{letter}{machine.Report.State}{(change == HealthChange.None ? "" : "!")}");
+        }
+
+        Assert.Equal(
+            [
+                "fGoingDown",
+                "fGoingDown",
+                "pGoingDown",
+                "fGoingDown",
+                "fDown!",
+                "fDown",
+                "fDown",
+                "pGoingUp",
+                "fDown",
+                "pGoingUp",
+                "pUp!",
+            ],
+            actual
+        );
+    }
+
+    [Fact]
+    public void The_time_between_checks_is_that_of_the_state()
+    {
+        HealthTracker machine = new(s_config);
+        Pass(machine);
+        Assert.Equal(s_config.Interval, machine.NextDelay);
+        Fail(machine);
+        Assert.Equal(s_config.FastInterval, machine.NextDelay);
+        Fail(machine);
+        Fail(machine);
+        Assert.Equal(s_config.DownInterval, machine.NextDelay);
+        Pass(machine);
+        Assert.Equal(s_config.FastInterval, machine.NextDelay);
+    }
+
+    [Fact]
+    public void The_last_results_are_kept_and_no_more()
+    {
+        HealthTracker machine = new(s_config);
+        for (var i = 0; i < 100; i++)
+            machine.Observe(CheckResult.Pass("L7OK", $"{i}"));
+
+        Assert.Equal(HealthTracker.HistoryLength, machine.Report.History.Count);
+        Assert.Equal("99", machine.Report.Last!.Info);
+        Assert.Equal((100, 0), (machine.Report.Checks, machine.Report.Failures));
+    }
+
+    [Fact]
+    public void Up_means_that_fewer_than_fall_checks_failed_in_a_row_since_it_came_up() =>
+        Gen.Select(Gen.Int[1, 5], Gen.Int[1, 5], Gen.Bool.Array[0, 60])
+            .Seeded()
+            .Sample(
+                (rise, fall, results) =>
+                {
+                    HealthTracker machine = new(new CheckConfig { Rise = rise, Fall = fall });
+                    int passed = 0,
+                        failed = 0;
+                    foreach (var result in results)
+                    {
+                        var wasUp = machine.Report.IsUp;
+                        var change = machine.Observe(result ? CheckResult.Pass("L4OK") : CheckResult.Fail("L4CON"));
+                        (passed, failed) = result ? (passed + 1, 0) : (0, failed + 1);
+                        var isUp = machine.Report.IsUp;
+                        if (change == HealthChange.WentUp)
+                            Assert.True(!wasUp && isUp && passed >= rise);
+                        if (change == HealthChange.WentDown)
+                            Assert.True(wasUp && !isUp && (failed >= 1));
+                        if (change == HealthChange.None)
+                            Assert.Equal(wasUp, isUp);
+                        if (failed >= fall)
+                            Assert.False(isUp);
+                        if (passed >= rise + fall)
+                            Assert.Equal(HealthState.Up, machine.Report.State);
+                    }
+                }
+            );
+
+    [Fact]
+    public void A_targets_message_is_one_line_of_limited_length()
+    {
+        var result = CheckResult.Fail("L7STS", "<script>\n\u001b[31m" + new string('x', 10_000));
+
+        Assert.DoesNotContain(result.Info, char.IsControl);
+        Assert.Equal(200, result.Info.Length);
+    }
+
+    private static HealthChange Pass(HealthTracker machine) => machine.Observe(CheckResult.Pass("L4OK"));
+
+    private static HealthChange Fail(HealthTracker machine) => machine.Observe(CheckResult.Fail("L4CON"));
+}

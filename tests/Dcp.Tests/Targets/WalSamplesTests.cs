@@ -1,0 +1,229 @@
+using System.Buffers;
+using System.Text;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Targets;
+
+/// <summary>Results of marks for a standby: the commits that it has, and its lag.</summary>
+public sealed class WalSamplesTests
+{
+    private const long Never = ReplayProgress.Never;
+    private const long FlushDelay = 60;
+
+    private readonly WalSamples _samples = new();
+
+    [Fact]
+    public void A_standby_has_the_commits_before_the_newest_sample_that_it_has_replayed()
+    {
+        Add((10, 100), (20, 100), (30, 250), (40, 300));
+
+        Assert.Equal(new(Never, 10, 10), GetProgress(99));
+        Assert.Equal(new(20, 30, 30), GetProgress(249));
+        Assert.Equal(new(30, 40, 40), GetProgress(250));
+        Assert.Equal(new(40, null, null), GetProgress(1000));
+    }
+
+    [Fact]
+    public void Positions_on_another_timeline_or_of_another_cluster_say_nothing()
+    {
+        Add((10, 100));
+        Add(20, Primary(90) with { Timeline = 2 });
+
+        Assert.Equal(new(Never, 20, 20), GetProgress(1000));
+        Assert.Equal(20, _samples.GetProgress(new(true, 90, 2)).CaughtUpTo);
+        Assert.Equal(Never, _samples.GetProgress(new(true, 90, 2) { SystemId = 7 }).CaughtUpTo);
+    }
+
+    [Fact]
+    public void A_log_that_ends_earlier_after_a_crash_is_followed_from_there()
+    {
+        Add((10, 100), (20, 200), (30, 150));
+
+        Assert.Equal(new(30, null, null), GetProgress(150));
+        Assert.Equal(new(10, 30, 30), GetProgress(149));
+    }
+
+    [Fact]
+    public void After_a_restart_equal_numbers_of_transactions_do_not_prove_that_nothing_has_committed()
+    {
+        Add((10, 100));
+        _samples.StartNewEpoch();
+        Add(20, Primary(100) with { Lsn = 200, FlushedLsn = 200 });
+
+        Assert.Equal(10, GetProgress(100).CaughtUpTo);
+    }
+
+    [Fact]
+    public void However_long_a_standby_is_behind_the_samples_take_no_more_memory()
+    {
+        for (var i = 1; i <= 100 * WalSamples.MaxSamples; i++)
+            Add((i, (ulong)i));
+
+        var (covered, missing, _) = GetProgress(50 * WalSamples.MaxSamples);
+        Assert.InRange(covered, 45 * WalSamples.MaxSamples, 50 * WalSamples.MaxSamples);
+        Assert.InRange(missing!.Value, covered + 1, 55 * WalSamples.MaxSamples);
+        Assert.Equal(new(100L * WalSamples.MaxSamples, null, null), GetProgress(ulong.MaxValue));
+    }
+
+    /// <summary>Reads write to the log as well, and no commit waits for that part to be on the disk.</summary>
+    [Fact]
+    public void A_standby_with_all_transactions_misses_nothing_although_the_end_of_the_log_is_not_on_the_disk()
+    {
+        Add((10, 100));
+        Add(20, new(false, 300, 1) { FlushedLsn = 200, Snapshot = new(150, 150, 0) });
+
+        Assert.Equal(new(20, null, null), GetProgress(200, oldest: 150));
+        Assert.Equal(new(10, 20, 20), GetProgress(199, oldest: 149));
+    }
+
+    [Fact]
+    public void A_commit_that_is_not_on_the_disk_is_missing_for_any_time_but_is_no_lag()
+    {
+        Add((10, 100));
+        WalPosition primary = new(false, 300, 1) { FlushedLsn = 100, Snapshot = new(101, 101, 0) };
+        Add(20, primary);
+        Add(1000, primary);
+        Assert.Equal(new(10, 20, null), GetProgress(100, oldest: 100));
+
+        Add(1010, primary with { FlushedLsn = 300 });
+        Assert.Equal(new(10, 20, 1010), GetProgress(100, oldest: 100));
+        Assert.Equal(new(1010, null, null), GetProgress(300, oldest: 101));
+    }
+
+    [Fact]
+    public void While_an_older_transaction_runs_the_commits_are_on_the_disk_after_the_delay()
+    {
+        WalPosition primary = new(false, 300, 1) { FlushedLsn = 200, Snapshot = new(5, 9, 1) };
+        Add(20, primary);
+        Add(20 + FlushDelay - 1, primary);
+        Assert.Equal(Never, GetProgress(200, oldest: 5).CaughtUpTo);
+
+        Add(20 + FlushDelay, primary);
+        Assert.Equal(20 + FlushDelay, GetProgress(200, oldest: 5).CaughtUpTo);
+
+        // The old transaction commits, which does not change the highest number.
+        Add(100, primary with { Lsn = 400, FlushedLsn = 400, Snapshot = new(9, 9, 0) });
+        Assert.Equal(20 + FlushDelay, GetProgress(399, oldest: 5).CaughtUpTo);
+    }
+
+    [Fact]
+    public void A_probe_lists_the_transactions_that_may_have_ended_since_the_standby_s_sample()
+    {
+        Add(10, Unflushed(100, 100, "5:9:5,7"));
+        Add(20, Unflushed(300, 200, "5:11:5,7"));
+        Add(30, Unflushed(400, 200, "5:12:5"));
+        var probe = Probe(Standby(200))!;
+
+        Assert.Contains("generate_series(9::int8,11::int8)", probe.Column, StringComparison.Ordinal);
+        Assert.Contains("'{5,7}'", probe.Column, StringComparison.Ordinal);
+        Assert.Equal(10, _samples.GetProgress(Standby(200)).CaughtUpTo);
+        Assert.Equal(new(30, null, null), _samples.GetProgress(Standby(200), probe));
+
+        // It says nothing about a standby that lacks the earlier mark, or about a later commit.
+        Assert.Null(_samples.GetProbe(Standby(99), passedProbe: null));
+        Add(40, Unflushed(500, 200, "12:12:"));
+        Assert.Equal(30, _samples.GetProgress(Standby(200), probe).CaughtUpTo);
+    }
+
+    [Fact]
+    public void A_probe_does_not_reach_across_a_restart_of_the_primary()
+    {
+        Add(10, Unflushed(100, 100, "5:9:5"));
+        Add(20, Unflushed(300, 200, "5:11:5"));
+        var probe = Probe(Standby(200));
+        _samples.StartNewEpoch();
+        Add(30, Unflushed(400, 200, "5:11:5"));
+
+        Assert.Null(Probe(Standby(200)));
+        Assert.Equal(20, _samples.GetProgress(Standby(200), probe).CaughtUpTo);
+    }
+
+    [Theory]
+    [InlineData(RunningTransactions.Capacity, 2000, true)]
+    [InlineData(RunningTransactions.Capacity + 1, 1, false)]
+    [InlineData(1, 2001, false)]
+    public void A_probe_is_limited_in_size(int running, int later, bool isCreated)
+    {
+        var ids = string.Join(',', Enumerable.Range(5, running));
+        Add(10, Unflushed(100, 100, $"5:100:{ids}"));
+        Add(20, Unflushed(300, 200, $"5:{100 + later}:{ids}"));
+
+        Assert.Equal(isCreated, Probe(Standby(200)) is not null);
+    }
+
+    [Theory]
+    [InlineData("200ms", 600)]
+    [InlineData("1s", 3000)]
+    public void A_primary_reports_when_commits_are_on_its_disk(string delay, int milliseconds)
+    {
+        var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay, null)!.Value;
+
+        Assert.Equal((0x20ul, 0x10ul, -42L), (position.Lsn, position.FlushedLsn, position.SystemId));
+        Assert.Equal((5, 9, 2), (position.Snapshot.Xmin, position.Snapshot.Xmax, position.Snapshot.RunningCount));
+        Assert.Equal((5, 7), (position.Snapshot.RunningIds[0], position.Snapshot.RunningIds[1]));
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), position.FlushDelay);
+    }
+
+    [Theory]
+    [InlineData("16/B374D848", "f", false, 0x16B374D848ul)]
+    [InlineData("0/0", "t", true, 0ul)]
+    [InlineData(null, "t", true, 0ul)]
+    public void A_position_is_read_as_PostgreSQL_writes_it(
+        string? text,
+        string recovery,
+        bool isStandby,
+        ulong position
+    )
+    {
+        Assert.Equal(new WalPosition(isStandby, position, 26), Parse(new(false, 1, 26), recovery, text, null, "0:0:"));
+        if (text is not null)
+            Assert.Equal(text, new WalPosition(isStandby, position, 26).Text);
+    }
+
+    [Theory]
+    [InlineData("f", null, "1:1:")]
+    [InlineData("f", "soon", "1:1:")]
+    [InlineData("t", "0/1", "1:")]
+    [InlineData("t", "0/1", null)]
+    public void Another_response_is_no_position(string recovery, string? text, string? snapshot) =>
+        Assert.Null(Parse(default, recovery, text, null, snapshot));
+
+    private static WalPosition? Parse(WalPosition known, params string?[] cells)
+    {
+        ArrayBufferWriter<byte> row = new();
+        BackendMessages.WriteDataRow(row, cells);
+        return WalPosition.Parse(row.WrittenSpan[MessageScanner.HeaderSize..], known);
+    }
+
+    private static WalPosition Primary(ulong position) =>
+        new(false, position, 1) { Snapshot = new((long)position, (long)position, 0) };
+
+    private static WalPosition Unflushed(ulong position, ulong flushed, string snapshot) =>
+        new(false, position, 1)
+        {
+            FlushedLsn = flushed,
+            Snapshot = TransactionSnapshot.Parse(Encoding.ASCII.GetBytes(snapshot))!.Value,
+        };
+
+    private static WalPosition Standby(ulong position) => new(true, position, 1) { Snapshot = new(5, 9, 0) };
+
+    /// <summary>The probe for a standby, after the primary has answered it.</summary>
+    private CommitProbe? Probe(WalPosition standby)
+    {
+        _samples.ConsiderProbe(standby, passedProbe: null, before: long.MaxValue);
+        _samples.Probe?.CommitsHash = 1;
+        return _samples.GetProbe(standby, passedProbe: null);
+    }
+
+    private void Add(params (long AskedAt, ulong Position)[] samples)
+    {
+        foreach (var (sampledAt, position) in samples)
+            Add(sampledAt, Primary(position));
+    }
+
+    private void Add(long sampledAt, WalPosition primary) => _samples.Add(primary, sampledAt, sampledAt + FlushDelay);
+
+    private ReplayProgress GetProgress(ulong position, long oldest = 0) =>
+        _samples.GetProgress(new(true, position, 1) { Snapshot = new(oldest, oldest, 0) });
+}

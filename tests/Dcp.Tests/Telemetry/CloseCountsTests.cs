@@ -1,0 +1,35 @@
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Tests.Telemetry;
+
+public sealed class CloseCountsTests
+{
+    [Theory]
+    [InlineData("client close request", "client close request")]
+    [InlineData("no such database: <script>", "no such database")]
+    [InlineData("database \"a\" is disabled", "database")]
+    [InlineData("database \"a\" is not reachable: x:5432: Connection refused", "database is not reachable")]
+    [InlineData("auth_type=any needs a forced user", "auth_type=any needs a forced user")]
+    [InlineData("no more connections allowed (max_client_conn)", "no more connections allowed (max_client_conn)")]
+    [InlineData("57014 came", "other")]
+    [InlineData("\"trust\" authentication failed", "authentication failed")]
+    [InlineData("\"", "other")]
+    [InlineData("", "")]
+    public void Names_and_messages_from_outside_are_not_part_of_the_kind(string reason, string kind) =>
+        Assert.Equal(kind, CloseCounts.GetKind(reason));
+
+    [Fact]
+    public void There_are_never_more_than_a_hundred_kinds_and_the_rest()
+    {
+        CloseCounts counts = new();
+        for (var i = 0; i < 1000; i++)
+            counts.Increment(
+                CloseSide.Client,
+                $"{(char)('a' + (i % 26))}{(char)('a' + (i / 26 % 26))}{(char)('a' + (i / 676))}"
+            );
+
+        Assert.Equal(101, counts.All.Count());
+        Assert.Equal(1000, counts.All.Sum(entry => entry.Increment));
+        Assert.Equal(900, counts.All.Single(entry => entry.Reason == CloseCounts.Other).Increment);
+    }
+}

@@ -1,0 +1,55 @@
+using System.Reflection;
+using Dcp.Workload.Database;
+
+namespace Dcp.Bench;
+
+/// <summary>Launches another instance of this executable, as the user that runs the databases.</summary>
+internal static class DcpExecutable
+{
+    /// <summary>Placeholder for this executable in a <see cref="BenchProgram"/> command.</summary>
+    internal const string Placeholder = "{dcp}";
+
+    internal static string Version { get; } =
+        $"dcp {typeof(DcpExecutable).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}";
+
+    /// <param name="files">The configuration file first, then any other files.</param>
+    internal static BenchProgram Serve(params (string Name, string Text)[] files) =>
+        new("dcp", Version, [Placeholder, "serve", $"{{directory}}/{files[0].Name}"], files);
+
+    /// <param name="scratch">
+    /// Receives a copy of the executable if that user cannot access the original, for example in root's home directory.
+    /// </param>
+    public static IReadOnlyList<string> GetCommand(string scratch)
+    {
+        var program = Environment.ProcessPath ?? throw new BenchException("could not find the dcp executable");
+        if (!IsAccessible(program))
+            program = Copy(program, scratch);
+
+        // When started as 'dotnet dcp.dll', the executable is dotnet.
+        return Path.GetFileNameWithoutExtension(program) == "dotnet"
+            ? [program, Path.Combine(AppContext.BaseDirectory, "dcp.dll")]
+            : [program];
+    }
+
+    private static bool IsAccessible(string program)
+    {
+        if (UnixAccount.ForDatabase() is null || OperatingSystem.IsWindows())
+            return true;
+        for (var directory = new FileInfo(program).Directory; directory is not null; directory = directory.Parent)
+        {
+            if (!directory.UnixFileMode.HasFlag(UnixFileMode.OtherExecute))
+                return false;
+        }
+
+        return true;
+    }
+
+    private static string Copy(string program, string scratch)
+    {
+        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(program)!).Where(IsNeeded))
+            File.Copy(file, Path.Combine(scratch, Path.GetFileName(file)));
+        return Path.Combine(scratch, Path.GetFileName(program));
+    }
+
+    private static bool IsNeeded(string file) => Path.GetExtension(file) is not (".dbg" or ".pdb");
+}

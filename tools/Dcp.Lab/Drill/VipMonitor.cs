@@ -1,0 +1,48 @@
+using Dcp.Cluster.Agents;
+
+namespace Dcp.Lab.Drill;
+
+/// <summary>
+/// Repeatedly sends ARP requests for the VIP. Each request reaches every host, so two replies to one request mean that
+/// two hosts hold the address. Any thread.
+/// </summary>
+internal sealed class VipMonitor(TimeProvider clock)
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
+
+    private volatile string? _holder;
+    private string? _holderAtBegin;
+    private long _takenOverAt;
+    private int _duplicateReplies;
+
+    internal long TakenOverAt => Volatile.Read(ref _takenOverAt);
+
+    internal int DuplicateReplies => Volatile.Read(ref _duplicateReplies);
+
+    internal void Begin()
+    {
+        _holderAtBegin = _holder;
+        Volatile.Write(ref _takenOverAt, 0);
+        Volatile.Write(ref _duplicateReplies, 0);
+    }
+
+    internal async Task RunAsync(CancellationToken cancellation)
+    {
+        using Arp arp = new("eth0");
+        using PeriodicTimer timer = new(s_interval, clock);
+        while (await timer.WaitForNextTickAsync(cancellation))
+        {
+            var replies = arp.ReadReplies(LabPlan.Vip).Distinct().ToList();
+            if (replies.Count > 1)
+                Interlocked.Increment(ref _duplicateReplies);
+            foreach (var reply in replies)
+            {
+                _holder = reply;
+                if (_holderAtBegin is { } before && reply != before && TakenOverAt == 0)
+                    Volatile.Write(ref _takenOverAt, clock.GetTimestamp());
+            }
+
+            arp.SendRequest(LabPlan.Vip);
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using System.CommandLine;
+using System.Net;
+using Dcp.Cli;
+using Dcp.Cli.Commands;
+using Dcp.Client;
+using Dcp.Lab;
+using Dcp.Lab.Drill;
+
+namespace Dcp.Tools.Lab;
+
+/// <summary>Hidden commands that the lab uses to start its own processes.</summary>
+internal static class LabInternalCommands
+{
+    internal static IEnumerable<Command> Create()
+    {
+        yield return new Command("bmc", "Run the lab's power controller.") { Hidden = true }.WithHandler(
+            async (_, lab, cancellation) =>
+            {
+                await new LabBmc(lab, TimeProvider.System).RunAsync(cancellation);
+                return ExitCode.Success;
+            }
+        );
+        Argument<string> outside = new("outside");
+        Command forwarder = new("doors", "Forward loopback ports into the lab.") { outside };
+        forwarder.Hidden = true;
+        yield return forwarder.WithHandler(
+            async (parsed, lab, cancellation) =>
+            {
+                await new LabPortForwarder(lab).RunAsync(parsed.GetRequiredValue(outside), cancellation);
+                return ExitCode.Success;
+            }
+        );
+        Option<string?> action = new("--action", "-o") { Description = "Overrides the action from stdin." };
+        Command fence = new("fence", "Run the lab's fence agent, with options from stdin.") { action };
+        fence.Hidden = true;
+        fence.SetAction(
+            (parsed, _) => LabFenceAgent.RunAsync(Console.In, Console.Out, Console.Error, parsed.GetValue(action))
+        );
+        yield return fence;
+        yield return new Command("probe", "Run a drill's clients, controlled through stdin.")
+        {
+            Hidden = true,
+        }.WithAction(
+            async (_, _) =>
+            {
+                await new ProbeProgram(Console.In, Console.Out, TimeProvider.System).RunAsync();
+                return ExitCode.Success;
+            }
+        );
+        yield return CreateSql();
+    }
+
+    private static Command CreateSql()
+    {
+        Argument<string> user = new("user");
+        Argument<string> database = new("database");
+        Argument<string> address = new("address");
+        Argument<int> port = new("port");
+        Argument<string> statement = new("statement");
+        Command command = new("sql", "Run one statement and print its rows.")
+        {
+            user,
+            database,
+            address,
+            port,
+            statement,
+        };
+        command.Hidden = true;
+        return command.WithAction(
+            async (parsed, interruption) =>
+            {
+                IPEndPoint endPoint = new(
+                    IPAddress.Parse(parsed.GetRequiredValue(address)),
+                    parsed.GetRequiredValue(port)
+                );
+                SimpleQuerySettings settings = new(
+                    endPoint,
+                    parsed.GetRequiredValue(user),
+                    parsed.GetRequiredValue(database),
+                    null,
+                    "dcp"
+                );
+                using var client = await SimpleQueryClient.ConnectAsync(settings, interruption.Token);
+                var result = await client.QueryAsync(parsed.GetRequiredValue(statement), interruption.Token);
+                foreach (var row in result.Rows)
+                    await Console.Out.WriteLineAsync(string.Join('|', row));
+                return ExitCode.Success;
+            }
+        );
+    }
+}

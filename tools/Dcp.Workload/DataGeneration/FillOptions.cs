@@ -1,0 +1,53 @@
+using System.Globalization;
+using Dcp.Terminal;
+
+namespace Dcp.Workload.DataGeneration;
+
+/// <summary>Row counts for tables and allowed values for columns.</summary>
+/// <param name="Rows">The row count for tables that are not in <paramref name="RowsByTable"/>.</param>
+/// <param name="RowsByTable">Row counts by table name, with or without the schema.</param>
+/// <param name="Values">A list or range of values, by <c>table.column</c>.</param>
+internal sealed record FillOptions(
+    long Rows,
+    IReadOnlyDictionary<string, long> RowsByTable,
+    IReadOnlyDictionary<string, string> Values,
+    int Seed
+)
+{
+    public const long MaxRows = 1_000_000_000;
+
+    private const string RowsUsage = "--rows: expected a comma-separated list of NUMBER or TABLE=NUMBER";
+
+    /// <exception cref="BadInputException">An option has invalid syntax.</exception>
+    public static FillOptions Parse(string rows, IEnumerable<string> values, int seed)
+    {
+        long defaultRows = 10_000;
+        Dictionary<string, long> rowsByTable = new(StringComparer.Ordinal);
+        foreach (var part in rows.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+        {
+            var separator = part.LastIndexOf('=');
+            if (
+                !long.TryParse(part[(separator + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+                || count > MaxRows
+            )
+                throw new BadInputException($"{RowsUsage} (at most {MaxRows}), got '{part}'");
+            if (separator < 0)
+                defaultRows = count;
+            else
+                rowsByTable[part[..separator].Trim()] = count;
+        }
+
+        Dictionary<string, string> valuesByColumn = new(StringComparer.Ordinal);
+        foreach (var value in values)
+        {
+            var separator = value.IndexOf('=', StringComparison.Ordinal);
+            if (separator < 0 || value.LastIndexOf('.', separator) < 1)
+                throw new BadInputException(
+                    $"--set: expected TABLE.COLUMN=ONE|ANOTHER or TABLE.COLUMN=FROM..TO, got '{value}'"
+                );
+            valuesByColumn[value[..separator]] = value[(separator + 1)..];
+        }
+
+        return new FillOptions(defaultRows, rowsByTable, valuesByColumn, seed);
+    }
+}

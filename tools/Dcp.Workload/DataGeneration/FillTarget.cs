@@ -1,0 +1,26 @@
+using Dcp.Workload.Database;
+
+namespace Dcp.Workload.DataGeneration;
+
+/// <summary>A table to generate data for.</summary>
+/// <param name="UniqueIndexes">The column numbers of each unique index.</param>
+/// <param name="Checks">Single-column check constraints, as the database prints them.</param>
+internal sealed record FillTarget(
+    long Id,
+    string Schema,
+    string Name,
+    IReadOnlyList<TableColumn> Columns,
+    IReadOnlyList<ForeignKey> ForeignKeys,
+    IReadOnlyList<IReadOnlyList<int>> UniqueIndexes,
+    ILookup<int, string> Checks
+)
+{
+    /// <summary>The quoted, schema-qualified name.</summary>
+    public string QuotedName => $"{SqlName.Quote(Schema)}.{SqlName.Quote(Name)}";
+
+    public TableColumn GetColumn(int number) => Columns.First(column => column.Number == number);
+
+    /// <summary>Looks up the user's option for this table or one of its columns, with or without the schema.</summary>
+    public bool TryGet<T>(IReadOnlyDictionary<string, T> options, string suffix, out T? value) =>
+        options.TryGetValue($"{Schema}.{Name}{suffix}", out value) || options.TryGetValue(Name + suffix, out value);
+}

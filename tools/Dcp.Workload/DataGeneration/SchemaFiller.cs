@@ -1,0 +1,179 @@
+using Dcp.Terminal;
+using Dcp.Workload.Connections;
+using Dcp.Workload.Database;
+using Npgsql;
+
+namespace Dcp.Workload.DataGeneration;
+
+/// <summary>
+/// Generates test data for any schema, respecting column types, keys and check constraints. Referenced tables are
+/// filled first, and tables that already have rows are skipped. On PostgreSQL, everything runs in one transaction.
+/// </summary>
+internal static class SchemaFiller
+{
+    private const int MaxKeys = 200_000;
+
+    /// <param name="progress">Receives a message after each step.</param>
+    /// <exception cref="BadInputException">An option is invalid, or a table cannot be filled.</exception>
+    /// <exception cref="ExternalFailureException">The database is unreachable or returned an error.</exception>
+    public static Task RunAsync(
+        string uri,
+        FillOptions options,
+        IProgress<string> progress,
+        CancellationToken cancellation
+    ) =>
+        ConnectionFactory.WithConnectionAsync(
+            PostgresUri.Parse(uri),
+            "dcp workload fill",
+            workload: null,
+            (connection, server) => FillAsync(connection, server, options, progress, cancellation),
+            cancellation
+        );
+
+    private static async Task FillAsync(
+        NpgsqlConnection connection,
+        ServerIdentity server,
+        FillOptions options,
+        IProgress<string> progress,
+        CancellationToken cancellation
+    )
+    {
+        var tables = await SchemaReader.ReadAsync(connection, cancellation);
+        Validate(options, tables);
+        await using var transaction =
+            server.Dialect == Dialect.PostgreSql ? await connection.BeginTransactionAsync(cancellation) : null;
+        Random random = new(options.Seed);
+        HashSet<long> filled = [];
+        foreach (var table in SortByDependency(tables))
+        {
+            try
+            {
+                await FillAsync(connection, table, tables, filled, options, random, progress, cancellation);
+            }
+            catch (PostgresException e)
+            {
+                var hint =
+                    e.SqlState == PostgresErrorCodes.CheckViolation
+                        ? "; specify valid values with --set TABLE.COLUMN=..."
+                        : "";
+                throw new ExternalFailureException(
+                    $"{table.Schema}.{table.Name}: {e.MessageText} (SQLSTATE {e.SqlState}){hint}",
+                    e
+                );
+            }
+
+            filled.Add(table.Id);
+        }
+
+        if (transaction is null)
+            return;
+        await transaction.CommitAsync(cancellation);
+        await connection.RunAsync("ANALYZE", cancellation);
+    }
+
+    private static async Task FillAsync(
+        NpgsqlConnection connection,
+        FillTarget table,
+        IReadOnlyList<FillTarget> tables,
+        HashSet<long> filled,
+        FillOptions options,
+        Random random,
+        IProgress<string> progress,
+        CancellationToken cancellation
+    )
+    {
+        var rows = table.TryGet(options.RowsByTable, "", out var tableRows) ? tableRows : options.Rows;
+        if (rows == 0)
+            return;
+        if (await connection.QueryScalarAsync<bool>($"SELECT EXISTS (SELECT 1 FROM {table.QuotedName})", cancellation))
+        {
+            progress.Report($"{table.Schema}.{table.Name}: skipped, already has rows");
+            return;
+        }
+
+        Dictionary<ForeignKey, IReadOnlyList<string[]>> keys = [];
+        foreach (var reference in table.ForeignKeys)
+        {
+            var target = tables.FirstOrDefault(other => other.Id == reference.Target);
+            var referencedKeys =
+                target is null || !filled.Contains(target.Id)
+                    ? []
+                    : await ReadKeysAsync(connection, target, reference.Keys, cancellation);
+            if (referencedKeys.Count > 0)
+                keys.Add(reference, referencedKeys);
+            else if (reference.Columns.Any(number => table.GetColumn(number).IsRequired))
+                throw new BadInputException(
+                    $"{table.Schema}.{table.Name}: {table.GetColumn(reference.Columns[0]).Name} must reference "
+                        + $"{target?.Name ?? "a table that you cannot insert into"}, but no row is available"
+                );
+        }
+
+        TableFiller filler = new(table, options, keys, random);
+        rows = Math.Min(rows, filler.MaxRows);
+        await filler.RunAsync(connection, rows, cancellation);
+        progress.Report($"{table.Schema}.{table.Name}: {rows:N0} rows");
+    }
+
+    private static void Validate(FillOptions options, IReadOnlyList<FillTarget> tables)
+    {
+        if (tables.Count == 0)
+            throw new BadInputException("found no table that this user can insert into");
+        foreach (var name in options.RowsByTable.Keys)
+        {
+            if (!tables.Any(table => name == table.Name || name == $"{table.Schema}.{table.Name}"))
+                throw new BadInputException(
+                    $"--rows: unknown table '{name}'; tables: {string.Join(", ", tables.Select(table => table.Name))}"
+                );
+        }
+
+        foreach (var name in options.Values.Keys)
+        {
+            if (
+                !tables.Any(table =>
+                    table.Columns.Any(column =>
+                        name == $"{table.Name}.{column.Name}" || name == $"{table.Schema}.{table.Name}.{column.Name}"
+                    )
+                )
+            )
+                throw new BadInputException($"--set: unknown column '{name}'");
+        }
+    }
+
+    /// <summary>Orders referenced tables first. Cycles are broken at a nullable foreign key if possible.</summary>
+    private static IEnumerable<FillTarget> SortByDependency(IReadOnlyList<FillTarget> tables)
+    {
+        HashSet<long> done = [];
+        List<FillTarget> left = [.. tables];
+        while (left.Count > 0)
+        {
+            bool IsFree(FillTarget table, bool evenIfOptional) =>
+                table.ForeignKeys.All(reference =>
+                    done.Contains(reference.Target)
+                    || reference.Target == table.Id
+                    || tables.All(other => other.Id != reference.Target)
+                    || (evenIfOptional && reference.Columns.All(number => !table.GetColumn(number).IsRequired))
+                );
+            var next = left.Find(table => IsFree(table, false)) ?? left.Find(table => IsFree(table, true)) ?? left[0];
+            left.Remove(next);
+            done.Add(next.Id);
+            yield return next;
+        }
+    }
+
+    private static async Task<IReadOnlyList<string[]>> ReadKeysAsync(
+        NpgsqlConnection connection,
+        FillTarget table,
+        IReadOnlyList<int> columns,
+        CancellationToken cancellation
+    )
+    {
+        string[] names = [.. columns.Select(number => SqlName.Quote(table.GetColumn(number).Name))];
+        var sql =
+            $"SELECT {string.Join(", ", names.Select(name => $"{name}::TEXT"))} FROM {table.QuotedName} WHERE {string.Join(" AND ", names.Select(name => $"{name} IS NOT NULL"))} LIMIT {MaxKeys}";
+        return await connection.ReadAsync<string[]>(
+            sql,
+            row => [.. Enumerable.Range(0, row.FieldCount).Select(row.GetString)],
+            cancellation
+        );
+    }
+}

@@ -1,0 +1,26 @@
+namespace Dcp.Workload.DataGeneration;
+
+/// <summary>A column as the database's catalog describes it.</summary>
+/// <param name="Type">The catalog's type name, such as int4 or timestamptz; for a domain, its base type.</param>
+/// <param name="Modifier">The encoded length or precision (atttypmod); -1 for none.</param>
+/// <param name="IsGenerated">The database generates the value, as for a sequence, identity or random ID.</param>
+/// <param name="EnumLabels">The labels, if the type is an enum.</param>
+internal sealed record TableColumn(
+    int Number,
+    string Name,
+    string Type,
+    int Modifier,
+    bool IsRequired,
+    bool IsGenerated,
+    IReadOnlyList<string> EnumLabels
+)
+{
+    /// <summary>Maximum length in characters; null if unlimited.</summary>
+    public int? Length => Type is "varchar" or "bpchar" && Modifier >= 4 ? Modifier - 4 : null;
+
+    /// <summary>Maximum digits before the decimal point of a numeric.</summary>
+    public int? Digits => Type == "numeric" && Modifier >= 4 ? ((Modifier - 4) >> 16) - Scale : null;
+
+    /// <summary>Digits after the decimal point.</summary>
+    public int Scale => Type == "numeric" && Modifier >= 4 ? (Modifier - 4) & 0x7ff : 2;
+}

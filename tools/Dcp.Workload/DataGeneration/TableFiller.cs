@@ -1,0 +1,166 @@
+using System.Text;
+using Dcp.Terminal;
+using Dcp.Workload.Connections;
+using Dcp.Workload.Database;
+using Npgsql;
+
+namespace Dcp.Workload.DataGeneration;
+
+/// <summary>Generates the rows of one table and loads them with COPY.</summary>
+internal sealed class TableFiller
+{
+    private const int MaxAttempts = 100;
+    private const int RowsPerCopy = 10_000;
+
+    private readonly FillTarget _table;
+    private readonly Random _random;
+    private readonly TableColumn[] _columns;
+    private readonly Dictionary<int, ColumnGenerator> _generators = [];
+    private readonly List<(ForeignKey Reference, IReadOnlyList<string[]> Keys, bool IsUnique)> _references = [];
+    private readonly List<(int[] Positions, HashSet<string> Seen)> _unique = [];
+
+    /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
+    public TableFiller(
+        FillTarget table,
+        FillOptions options,
+        IReadOnlyDictionary<ForeignKey, IReadOnlyList<string[]>> keys,
+        Random random
+    )
+    {
+        _table = table;
+        _random = random;
+        _columns = [.. table.Columns.Where(column => !column.IsGenerated || IsReference(column))];
+        foreach (var reference in table.ForeignKeys)
+        {
+            if (keys.TryGetValue(reference, out var referencedKeys))
+                _references.Add((reference, referencedKeys, IsUnique(reference.Columns)));
+        }
+
+        foreach (var column in _columns.Where(column => !IsReference(column)))
+        {
+            var bounds = table.TryGet(options.Values, $".{column.Name}", out var userValues)
+                ? ValueBounds.Parse(userValues!)
+                : ValueBounds.FromChecks(table.Checks[column.Number]);
+            _generators.Add(column.Number, new ColumnGenerator(column, bounds, IsUnique([column.Number]), random));
+        }
+
+        foreach (var index in table.UniqueIndexes.Where(index => index.Count > 1 && index.All(IsFilled)))
+            _unique.Add(
+                ([.. index.Select(number => Array.FindIndex(_columns, column => column.Number == number))], [])
+            );
+    }
+
+    /// <summary>A unique foreign key limits the row count to the number of referenced keys.</summary>
+    public long MaxRows =>
+        _references
+            .Where(foreignKey => foreignKey.IsUnique)
+            .Select(foreignKey => (long)foreignKey.Keys.Count)
+            .DefaultIfEmpty(long.MaxValue)
+            .Min();
+
+    /// <exception cref="BadInputException">No more valid rows can be generated.</exception>
+    public async Task RunAsync(NpgsqlConnection connection, long rows, CancellationToken cancellation)
+    {
+        if (_columns.Length == 0)
+        {
+            for (long row = 0; row < rows; row++)
+                await connection.RunAsync($"INSERT INTO {_table.QuotedName} DEFAULT VALUES", cancellation);
+
+            return;
+        }
+
+        var names = string.Join(", ", _columns.Select(column => SqlName.Quote(column.Name)));
+        StringBuilder text = new();
+        for (long row = 0; row < rows; )
+        {
+            await using var copy = await connection.BeginTextImportAsync(
+                $"COPY {_table.QuotedName} ({names}) FROM STDIN",
+                cancellation
+            );
+            for (var end = Math.Min(rows, row + RowsPerCopy); row < end; row++)
+            {
+                WriteRow(text, GenerateUniqueRow(row));
+                await copy.WriteAsync(text, cancellation);
+                text.Clear();
+            }
+        }
+    }
+
+    private bool IsReference(TableColumn column) =>
+        _table.ForeignKeys.Any(reference => reference.Columns.Contains(column.Number));
+
+    private bool IsFilled(int number) => _columns.Any(column => column.Number == number);
+
+    private bool IsUnique(IReadOnlyList<int> columns) =>
+        _table.UniqueIndexes.Any(index => index.Count == columns.Count && index.All(columns.Contains));
+
+    private string?[] GenerateUniqueRow(long row)
+    {
+        for (var left = MaxAttempts; left > 0; left--)
+        {
+            var values = GenerateRow(row);
+            if (
+                _unique.All(index =>
+                    !index.Seen.Contains(CreateKey(values, index.Positions))
+                    || index.Positions.Any(position => values[position] is null)
+                )
+            )
+            {
+                foreach (var (positions, seen) in _unique)
+                    seen.Add(CreateKey(values, positions));
+                return values;
+            }
+        }
+
+        throw new BadInputException(
+            $"{_table.Name}: ran out of unique values after {row} rows; use --rows {_table.Name}={row}"
+        );
+    }
+
+    private string?[] GenerateRow(long row)
+    {
+        var values = new string?[_columns.Length];
+        for (var i = 0; i < _columns.Length; i++)
+        {
+            if (_generators.TryGetValue(_columns[i].Number, out var generator))
+                values[i] = generator.Generate(row);
+        }
+
+        foreach (var (reference, keys, isUnique) in _references)
+        {
+            var key = keys[isUnique ? (int)row : _random.Next(keys.Count)];
+            foreach (var (part, number) in reference.Columns.Index())
+                values[Array.FindIndex(_columns, column => column.Number == number)] = key[part];
+        }
+
+        return values;
+    }
+
+    private static string CreateKey(string?[] values, int[] positions) =>
+        string.Join('\u001f', positions.Select(position => values[position]));
+
+    /// <summary>Writes a row in COPY's text format: tab-separated, with \N for NULL.</summary>
+    private static void WriteRow(StringBuilder text, string?[] values)
+    {
+        foreach (var (i, value) in values.Index())
+        {
+            if (i > 0)
+                text.Append('\t');
+            if (value is null)
+                text.Append("\\N");
+            foreach (var c in value ?? "")
+            {
+                _ = c switch
+                {
+                    '\\' => text.Append("\\\\"),
+                    '\t' => text.Append("\\t"),
+                    '\n' => text.Append("\\n"),
+                    '\r' => text.Append("\\r"),
+                    _ => text.Append(c),
+                };
+            }
+        }
+
+        text.Append('\n');
+    }
+}

@@ -1,7 +1,0 @@
-namespace Dcp.Workload.Filling;
-
-/// <summary>A foreign key.</summary>
-/// <param name="Columns">Numbers of the referencing columns.</param>
-/// <param name="Target">OID of the referenced table.</param>
-/// <param name="Keys">Numbers of the referenced columns, in the same order.</param>
-internal sealed record TableReference(IReadOnlyList<int> Columns, long Target, IReadOnlyList<int> Keys);

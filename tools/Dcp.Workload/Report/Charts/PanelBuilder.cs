@@ -1,0 +1,88 @@
+using Dcp.Workload.Output;
+using Dcp.Workload.Results;
+
+namespace Dcp.Workload.Report.Charts;
+
+/// <summary>Builds time series panels, each from a single run.</summary>
+internal static class PanelBuilder
+{
+    // Seconds. The line is interrupted where samples are further apart than this.
+    private const double MaxGapSeconds = 15;
+
+    public static Panel Create(TargetRuns target, IReadOnlyList<Series> series) =>
+        new(
+            target.Rounds.Count == 1 ? target.Label : RunGroup.GetRunLabel(target, target.MedianRun),
+            target.CssClass,
+            Describe(series),
+            series
+        );
+
+    /// <summary>Builds a panel from a run's samples, omitting metrics that were not sampled.</summary>
+    /// <param name="isMeasured">True to show zeros if the run has none of these database metrics.</param>
+    public static Panel FromSamples(TargetRuns target, IEnumerable<ChartLine> lines, bool isMeasured)
+    {
+        var run = target.MedianRun;
+        var all = lines.ToArray();
+        Series[] series =
+        [
+            .. all.Where(line => HasMetric(run, line.Metric))
+                .Select(line => new Series(line.Name, line.Tone, GetPoints(run, line.Metric))),
+        ];
+        return Create(
+            target,
+            series.Length > 0
+            || !isMeasured
+            || run.Samples.Count == 0
+            || !all[0].Metric.StartsWith("db.", StringComparison.Ordinal)
+                ? series
+                :
+                [
+                    new Series(
+                        all[0].Name,
+                        all[0].Tone,
+                        [
+                            .. run
+                                .Samples.Where(sample => sample.Second <= RunMetrics.Seconds(run))
+                                .Select(sample => new double?[] { Math.Round(sample.Second, 2), 0 }),
+                        ]
+                    ),
+                ]
+        );
+    }
+
+    public static bool HasMetric(RunResult run, string metric) =>
+        run.Samples.Concat(run.Opening).Any(sample => sample.Values.ContainsKey(metric));
+
+    public static double Round(double value) => Math.Round(value, Math.Abs(value) < 1 ? 4 : 2);
+
+    private static string Describe(IReadOnlyList<Series> series)
+    {
+        List<string> words = [];
+        foreach (var item in series)
+        {
+            double[] values = [.. item.Points.Select(point => point[1]).OfType<double>()];
+            var name = series.Count == 1 ? "" : item.Name + ": ";
+            if (values.Length > 0 && (values.Max() > 0 || series.Count == 1))
+                words.Add($"{name}mean {Numbers.Short(values.Average())}, max {Numbers.Short(values.Max())}");
+        }
+
+        return words.Count == 0 ? "all zero" : string.Join("; ", words);
+    }
+
+    private static List<double?[]> GetPoints(RunResult run, string metric)
+    {
+        List<double?[]> points = [];
+        double last = 0;
+        foreach (var sample in run.Opening.Concat(run.Samples).Where(item => item.Second <= RunMetrics.Seconds(run)))
+        {
+            if (!sample.Values.TryGetValue(metric, out var value))
+                continue;
+            if (sample.Second - last > MaxGapSeconds && points.Count > 0)
+                points.Add([Math.Round((last + sample.Second) / 2, 2), null]);
+            points.Add([Math.Round(sample.Second, 2), Round(value)]);
+            last = sample.Second;
+        }
+
+        return points;
+    }
+}

@@ -1,0 +1,114 @@
+using Dcp.Workload.Results;
+using Dcp.Workload.Statistics;
+
+namespace Dcp.Workload.Report;
+
+/// <summary>
+/// Merges runs that several load generators made at the same time against the same target. They count as one run with
+/// all their connections, not as separate rounds.
+/// </summary>
+internal static class ConcurrentRuns
+{
+    private static readonly ResultMerger s_sum = new(Enumerable.Sum);
+
+    public static IReadOnlyList<RunResult> MergeAll(IReadOnlyList<RunResult> runs)
+    {
+        List<List<RunResult>> groups = [];
+        foreach (var run in runs.OrderBy(run => run.StartTime))
+        {
+            if (groups.FirstOrDefault(others => others.All(other => IsConcurrentWith(other, run))) is { } matching)
+                matching.Add(run);
+            else
+                groups.Add([run]);
+        }
+
+        return [.. groups.Select(parts => parts.Count == 1 ? parts[0] : Merge(parts))];
+    }
+
+    /// <summary>True if the runs did the same work and overlapped for at least half of the shorter one.</summary>
+    private static bool IsConcurrentWith(RunResult left, RunResult other)
+    {
+        var overlap = Min(left.EndTime, other.EndTime) - Max(left.StartTime, other.StartTime);
+        var shorter = Math.Min(RunMetrics.Seconds(left), RunMetrics.Seconds(other));
+        return shorter > 0
+            && overlap.TotalSeconds >= shorter / 2
+            && (left.Workload, left.Target, left.Round, left.IsControl)
+                == (other.Workload, other.Target, other.Round, other.IsControl)
+            && left.Levels.Select(level => level.Connections)
+                .SequenceEqual(other.Levels.Select(level => level.Connections));
+    }
+
+    private static RunResult Merge(List<RunResult> parts)
+    {
+        var first = parts[0];
+
+        // With the mean start and end times, total cycles divided by duration is the sum of the generators'
+        // throughputs, even if they did not start at the same moment.
+        var start = Mean(parts.Select(part => part.StartTime));
+        return first with
+        {
+            Connections = parts.Sum(part => part.Connections),
+            Workers = parts.Sum(part => part.Workers),
+            StartTime = start,
+            EndTime = Mean(parts.Select(part => part.EndTime)),
+            Partial = parts.Select(part => part.Partial).FirstOrDefault(partial => partial is not null),
+            Operations = s_sum.MergeByOperation(parts.SelectMany(part => part.Operations)),
+            Connect = s_sum.Merge(parts.Select(part => part.Connect))!,
+            Lag = s_sum.Merge(parts.Select(part => part.Lag)),
+            First = s_sum.Merge(parts.Select(part => part.First)),
+            Late = s_sum.Merge(parts.Select(part => part.Late)),
+            Levels = [.. first.Levels.Select((_, index) => MergeLevel([.. parts.Select(part => part.Levels[index])]))],
+            Errors = ResultMerger.Merge(parts.SelectMany(part => part.Errors)),
+            Retries = parts.Sum(part => part.Retries),
+            Reconnects = parts.Sum(part => part.Reconnects),
+
+            // Each generator queries the console itself, and the result covers the clients of all generators.
+            PoolWait = parts.Select(part => part.PoolWait).FirstOrDefault(wait => wait is not null),
+            Timeline = MergeTimelines(parts, start),
+            Samples = parts.MaxBy(part => part.Samples.Count)!.Samples,
+            Statements = parts.MaxBy(part => part.Statements.Count)!.Statements,
+            Options = new Dictionary<string, string>(first.Options) { ["load_machines"] = $"{parts.Count}" },
+        };
+    }
+
+    private static LevelResult MergeLevel(IReadOnlyList<LevelResult> levels) =>
+        levels[0] with
+        {
+            Connections = levels.Sum(level => level.Connections),
+            StartTime = Mean(levels.Select(level => level.StartTime)),
+            EndTime = Mean(levels.Select(level => level.EndTime)),
+            Operations = s_sum.MergeByOperation(levels.SelectMany(level => level.Operations)),
+            Errors = ResultMerger.Merge(levels.SelectMany(level => level.Errors)),
+            Retries = levels.Sum(level => level.Retries),
+            Reconnects = levels.Sum(level => level.Reconnects),
+        };
+
+    /// <summary>
+    /// Counts are summed. Percentiles cannot be, so the worst generator's value is used as an upper bound.
+    /// </summary>
+    private static TimelinePoint[] MergeTimelines(List<RunResult> parts, DateTimeOffset start) =>
+        [
+            .. from part in parts
+            let shift = (int)Math.Round((part.StartTime - start).TotalSeconds)
+            from point in part.Timeline
+            where point.Second + shift >= 0
+            group point by (Second: point.Second + shift, point.Operation) into points
+            orderby points.Key.Second
+            select new TimelinePoint(
+                points.Key.Second,
+                points.Key.Operation,
+                points.Sum(point => point.Count),
+                points.Max(point => point.P50Ms),
+                points.Max(point => point.P95Ms),
+                points.Max(point => point.P99Ms),
+                points.Max(point => point.MaxMs)
+            ),
+        ];
+
+    private static DateTimeOffset Mean(IEnumerable<DateTimeOffset> times) =>
+        new((long)times.Average(time => time.UtcTicks), TimeSpan.Zero);
+
+    private static DateTimeOffset Min(DateTimeOffset left, DateTimeOffset other) => left < other ? left : other;
+
+    private static DateTimeOffset Max(DateTimeOffset left, DateTimeOffset other) => left > other ? left : other;
+}

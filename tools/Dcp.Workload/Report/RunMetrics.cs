@@ -1,0 +1,104 @@
+using System.Globalization;
+using Dcp.Workload.Results;
+
+namespace Dcp.Workload.Report;
+
+/// <summary>Metrics derived from a run's result.</summary>
+public static class RunMetrics
+{
+    // A run that lasts at most this multiple of its planned duration is measured as a whole.
+    private const double MaxOverrunFactor = 1.05;
+
+    public static double Seconds(RunResult run) => (run.EndTime - run.StartTime).TotalSeconds;
+
+    public static OperationResult? Cycle(RunResult run) =>
+        run.Operations.FirstOrDefault(operation => operation.Id == RunGroup.CycleId);
+
+    /// <summary>
+    /// Cycles per second of elapsed time. If the last cycles took long to finish, the period after the planned end is
+    /// excluded, because fewer and fewer clients were active in it.
+    /// </summary>
+    public static double CyclesPerSecond(RunResult run)
+    {
+        var seconds = Seconds(run);
+        var count = (double)(Cycle(run)?.Count ?? 0);
+        if (
+            run.Levels.Count > 0
+            || GetOption(run, "duration") is not (>= 1 and { } duration)
+            || seconds <= MaxOverrunFactor * duration
+        )
+            return seconds > 0 ? count / seconds : 0;
+
+        // After a warm-up, every client is always in a cycle, so throughput is the number of clients divided by the
+        // cycle time (Little's law). Counting would need a run that lasts many cycles. The last cycles had the machine
+        // to themselves, which favors the slower target.
+        var isSteady = GetOption(run, "warmup") > 0 && GetOption(run, "rate") is null;
+        if (isSteady && Cycle(run) is { Count: > 0, MeanMs: > 0 } cycle)
+            return 1000 * run.Connections / cycle.MeanMs;
+
+        // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.
+        return run.Timeline.Count == 0
+            ? count / duration
+            : run.Timeline.Where(point => point.Operation == RunGroup.CycleId && point.Second < (int)duration)
+                .Sum(point => point.Count) / Math.Floor(duration);
+    }
+
+    /// <summary>
+    /// Work done in the measured period, in cycles. Includes the remainder of cycles that began during the warm-up:
+    /// when it ends, each client is on average halfway through one.
+    /// </summary>
+    public static double CompletedCycles(RunResult run) =>
+        (Cycle(run)?.Count ?? 0) + (GetOption(run, "warmup") > 0 ? run.Connections / 2.0 : 0);
+
+    /// <summary>Transactions per second of elapsed time, not counting the cycles that contain them.</summary>
+    public static double OperationsPerSecond(RunResult run) =>
+        Seconds(run) > 0
+            ? run.Operations.Where(operation => operation.Id != RunGroup.CycleId).Sum(operation => operation.Count)
+                / Seconds(run)
+            : 0;
+
+    /// <summary>Highest sample of a metric; null when it was not sampled.</summary>
+    public static double? Peak(RunResult run, string metric) =>
+        run.Samples.Max(sample => sample.Values.TryGetValue(metric, out var value) ? value : (double?)null);
+
+    /// <summary>
+    /// Time-weighted mean of a metric; null if it was not sampled. Each sample is weighted by the time since the
+    /// previous one, because samples are far apart on a busy host.
+    /// </summary>
+    public static double? Mean(RunResult run, string metric)
+    {
+        double? last = null;
+        var (sum, time) = (0.0, 0.0);
+        foreach (var sample in run.Samples)
+        {
+            if (!sample.Values.TryGetValue(metric, out var value))
+                continue;
+            var length = Math.Max(sample.Second - (last ?? (sample.Second - 1)), 0.001);
+            last = sample.Second;
+            sum += value * length;
+            time += length;
+        }
+
+        return last is null ? null : sum / time;
+    }
+
+    /// <summary>The integral of a metric over the run, in its unit times seconds.</summary>
+    public static double? Integral(RunResult run, string metric) =>
+        Mean(run, metric) is { } mean ? mean * Seconds(run) : null;
+
+    /// <summary>Delay of the clients' timers, 95th percentile; null if it was not measured.</summary>
+    public static double? TimerDelayMs(RunResult run) => run.Late?.P95Ms;
+
+    public static double? WaitPerAssignmentMs(RunResult run) =>
+        run.PoolWait is { Assignments: > 0 } wait ? wait.TotalMs / wait.Assignments : null;
+
+    private static double? GetOption(RunResult run, string name) =>
+        double.TryParse(
+            run.Options.GetValueOrDefault(name, ""),
+            NumberStyles.Float,
+            CultureInfo.InvariantCulture,
+            out var value
+        )
+            ? value
+            : null;
+}

@@ -1,0 +1,115 @@
+using Dcp.Workload.Output;
+using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
+
+namespace Dcp.Workload.Report;
+
+/// <summary>
+/// Checks the validity of the measurement: each run's bottleneck, whether the load generator was short of CPU, and
+/// other load on the machine.
+/// </summary>
+internal static class RunValidity
+{
+    // At this mean utilization of all cores, the CPU counts as saturated.
+    private const double SaturatedPercent = 85;
+
+    // The operating system alone uses less than this.
+    private const double OtherLoadPercent = 10;
+
+    // Timers have millisecond resolution and always fire about a millisecond late.
+    private const double MaxTimerDelayMs = 5;
+
+    public static IReadOnlyList<string> GetFindings(RunGroup group) =>
+        [
+            .. new[]
+            {
+                DescribeBottlenecks(group),
+                DescribeGeneratorLag(group),
+                DescribeOtherLoad(group),
+            }.OfType<string>(),
+        ];
+
+    private static string DescribeBottlenecks(RunGroup group)
+    {
+        if (group.Targets.All(target => target.MedianRun.Samples.Count == 0))
+            return "The bottleneck is unknown, because the database was not sampled (use --sample).";
+        var bottlenecks = group
+            .Targets.Select(target => (target.Phrase, Text: Describe(target.MedianRun)))
+            .GroupBy(entry => entry.Text)
+            .Select(grouping => $"{grouping.Key} ({string.Join(" and ", grouping.Select(entry => entry.Phrase))})");
+        return $"Throughput was limited by {string.Join(" and by ", bottlenecks)}.";
+    }
+
+    private static string Describe(RunResult run)
+    {
+        if (RunMetrics.Mean(run, MetricTable.HostCpu) is >= SaturatedPercent)
+            return "the CPU";
+        if (run.Options.GetValueOrDefault("rate", "").Length > 0)
+            return "the requested rate";
+        var active = RunMetrics.Mean(run, MetricTable.ActiveSessions) ?? 0;
+        if (active >= 1 && Share(MetricTable.WaitsLock) > 0.5)
+            return "lock contention";
+        if (active >= 1 && Share(MetricTable.WaitsIo) > 0.5)
+            return "disk I/O";
+        if (RunMetrics.Mean(run, MetricTable.PoolerClientsWaiting) >= 1)
+            return "the pool size";
+        return "think time or network latency, since no resource was saturated";
+
+        double Share(string metric) => (RunMetrics.Mean(run, metric) ?? 0) / active;
+    }
+
+    private static string? DescribeGeneratorLag(RunGroup group)
+    {
+        var late = group
+            .Targets.Where(target => target.GetStats(RunMetrics.TimerDelayMs) is not null)
+            .Select(target => (target.Phrase, Ms: target.GetStats(RunMetrics.TimerDelayMs)!.Value.Median))
+            .ToArray();
+        if (late.Length == 0)
+            return null;
+        var times = string.Join(", ", late.Select(entry => $"{Numbers.Latency(entry.Ms)} {entry.Phrase}"));
+        return late.Any(entry => entry.Ms > MaxTimerDelayMs)
+            ? $"The load generator was short of CPU: its timers fired late ({times} at the 95th percentile), "
+                + "and the latencies include these delays."
+            : $"The load generator had enough CPU (95th percentile timer delay: {times}).";
+    }
+
+    private static string? DescribeOtherLoad(RunGroup group)
+    {
+        var shares = group
+            .Targets.Select(target => (target.Phrase, Percent: GetOtherCpu(target.MedianRun)))
+            .Where(entry => entry.Percent is not null)
+            .ToArray();
+        if (shares.Length == 0)
+            return null;
+        return shares.Any(entry => entry.Percent > OtherLoadPercent)
+                ? "Other programs also used the machine: "
+                    + string.Join(
+                        ", ",
+                        shares.Select(entry => $"{Numbers.Whole(entry.Percent!.Value)} % CPU in the run {entry.Phrase}")
+                    )
+                    + "."
+            : shares.Length == group.Targets.Count ? "There was no notable other load on the machine."
+            : "There was no notable other load on the machine in the runs "
+                + $"{string.Join(" and ", shares.Select(entry => entry.Phrase))}.";
+    }
+
+    /// <summary>
+    /// Host CPU used by other programs. Null if the database is on another host, or if its processes could not be
+    /// sampled every second, because their time would be attributed to other programs.
+    /// </summary>
+    private static double? GetOtherCpu(RunResult run) =>
+        RunMetrics.Mean(run, MetricTable.HostCpu) is { } host
+        && RunMetrics.Mean(run, MetricTable.DatabaseCpu) is { } database
+        && RunMetrics.Mean(run, MetricTable.LoadCpu) is { } load
+        && !run.ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal)
+        && IsFullySampled(run)
+            ? Math.Max(0, host - database - load - (RunMetrics.Mean(run, MetricTable.PoolerCpu) ?? 0))
+            : null;
+
+    /// <summary>True if at least 90 % of the host's CPU samples also have a value for the database.</summary>
+    private static bool IsFullySampled(RunResult run)
+    {
+        var host = run.Samples.Where(sample => sample.Values.ContainsKey(MetricTable.HostCpu)).ToArray();
+        return host.Count(sample => sample.Values.ContainsKey(MetricTable.DatabaseCpu)) >= 0.9 * host.Length;
+    }
+}

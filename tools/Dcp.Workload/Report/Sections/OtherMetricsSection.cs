@@ -1,0 +1,89 @@
+using Dcp.Workload.Output;
+using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
+
+namespace Dcp.Workload.Report.Sections;
+
+/// <summary>Metrics that the latency tables do not show: connect time, pool wait, CPU, errors and duration.</summary>
+internal static class OtherMetricsSection
+{
+    public static Section Create(RunGroup group)
+    {
+        return new Section(
+            "Other metrics",
+            "connect time, pool wait, CPU and errors",
+            $"""
+            <div class="wide"><table class="facts">
+            <thead><tr><th></th>{ReportPage.RenderHeadings(group)}</tr></thead>
+            <tbody>
+            {Row(
+                "Elapsed time",
+                run => RunMetrics.Seconds(run),
+                seconds => Numbers.Duration(TimeSpan.FromSeconds(seconds))
+            )}
+            {Row("Cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Short)}
+            {Row(
+                "Transactions per second",
+                run => RunMetrics.OperationsPerSecond(run),
+                Numbers.Short
+            )}
+            {Row("First cycle (cold start), mean", run => run.First?.MeanMs, Numbers.Latency)}
+            {Row("First cycle (cold start), max", run => run.First?.MaxMs, Numbers.Latency)}
+            {Row("Connect time, mean", run => Connect(run, connect => connect.MeanMs), Numbers.Latency)}
+            {Row("Connect time, p99", run => Connect(run, connect => connect.P99Ms), Numbers.Latency)}
+            {Row("Connect time, max", run => Connect(run, connect => connect.MaxMs), Numbers.Latency)}
+            {Row("Wait for a server connection, mean", RunMetrics.WaitPerAssignmentMs, Numbers.Latency)}
+            {Row("Wait for a server connection, total", run => run.PoolWait?.TotalMs, Numbers.Latency)}
+            {Row(
+                "Database CPU, mean (100 % is all cores)",
+                run => RunMetrics.Mean(run, MetricTable.DatabaseCpu),
+                Percent
+            )}
+            {Row("Pooler CPU, mean", run => RunMetrics.Mean(run, MetricTable.PoolerCpu), Percent)}
+            {Row("Load generator CPU, mean", run => RunMetrics.Mean(run, MetricTable.LoadCpu), Percent)}
+            {Row("Host CPU, mean", run => RunMetrics.Mean(run, MetricTable.HostCpu), Percent)}
+            {Row(
+                "Host CPU pressure (PSI): time with a process waiting for a CPU",
+                run => RunMetrics.Mean(run, MetricTable.HostCpuPressure),
+                Percent
+            )}
+            {Row("Timer delay in the load generator, p95", RunMetrics.TimerDelayMs, Numbers.Latency)}
+            {Row("Deadlocks", run => RunMetrics.Integral(run, MetricTable.Deadlocks), Numbers.Whole)}
+            {Row(
+                "Retries after a serialization failure or a deadlock (40001, 40P01)",
+                run => run.Retries,
+                Numbers.Whole
+            )}
+            {Row("Reconnects", run => run.Reconnects, Numbers.Whole)}
+            {Row("Failed operations", run => run.Errors.Sum(error => error.Count), Numbers.Whole)}
+            </tbody></table></div>
+            {group.Targets.SelectMany(target =>
+                target.Rounds.Where(run => run.Errors.Count > 0).Select(run => RenderErrors(target, run))
+            )}
+            """
+        );
+
+        Html Row(string label, Func<RunResult, double?> value, Func<double, string> text) =>
+            $"""<tr><th scope="row">{label}</th>{group.Targets.Select(target => (Html)$"<td>{ReportPage.RenderCell(target.GetStats(value), text)}</td>")}</tr>""";
+    }
+
+    private static double? Connect(RunResult run, Func<OperationResult, double> value) =>
+        run.Connect.Count > 0 ? value(run.Connect) : null;
+
+    private static string Percent(double value) => $"{Numbers.Short(value)} %";
+
+    private static Html RenderErrors(TargetRuns target, RunResult run) =>
+        $"""
+            <h3 class="run {target.CssClass}">Errors: {RunGroup.GetRunLabel(target, run)}</h3>
+            <div class="wide"><table class="errors">
+            <thead><tr><th>operation</th><th>SQLSTATE</th><th>count</th><th>example</th></tr></thead>
+            <tbody>{run.Errors.Select(RenderError)}</tbody>
+            </table></div>
+            """;
+
+    private static Html RenderError(ErrorCount error) =>
+        $"""
+            <tr><th scope="row">{error.Operation}</th><td>{error.SqlState}</td><td>{Numbers.Whole(error.Count)}</td>
+            <td class="text">{error.Example}</td></tr>
+            """;
+}

@@ -1,0 +1,135 @@
+using Dcp.Workload.Output;
+using Dcp.Workload.Results;
+
+namespace Dcp.Workload.Report;
+
+/// <summary>Throughput and latency by number of clients, and the findings about them.</summary>
+internal sealed class ThroughputCurve
+{
+    // The knee of the curve is the smallest number of clients that reaches this share of the peak throughput.
+    private const double KneeFraction = 0.9;
+
+    private readonly RunGroup _group;
+
+    private ThroughputCurve(RunGroup group, IReadOnlyList<RunGroup> levels)
+    {
+        _group = group;
+        Levels = levels;
+    }
+
+    /// <summary>A group for each number of clients, in ascending order, with all targets and rounds.</summary>
+    public IReadOnlyList<RunGroup> Levels { get; }
+
+    /// <summary>Null for runs that have no levels.</summary>
+    public static ThroughputCurve? From(RunGroup group)
+    {
+        // The phases of a schedule do not form a curve, because they differ in more than the number of clients.
+        if (group.Kind != RunKind.Clients)
+            return null;
+        RunResult[] runs = [.. group.Runs, .. group.Control?.Rounds ?? []];
+        int[] connections =
+        [
+            .. runs.SelectMany(run => run.Levels).Select(level => level.Connections).Distinct().Order(),
+        ];
+        if (connections.Length == 0)
+            return null;
+        List<RunGroup> levels =
+        [
+            .. connections.Select(count => RunGroup.From(runs.SelectMany(run => FindLevels(run, count)))),
+        ];
+        if (group.FixedClientGroup is { } same && !connections.Contains(same.Baseline.Rounds[0].Connections))
+            levels.Add(same);
+        return new ThroughputCurve(group, [.. levels.OrderBy(level => level.Baseline.Rounds[0].Connections)]);
+    }
+
+    /// <summary>The target's runs at a level; null if it did not reach that level.</summary>
+    public static TargetRuns? FindRuns(RunGroup level, TargetRuns target) =>
+        level.Targets.FirstOrDefault(item => item.Rounds[0].Target == target.Rounds[0].Target);
+
+    public static double? Throughput(RunGroup level, TargetRuns target) =>
+        FindRuns(level, target)?.GetStats(run => RunMetrics.CyclesPerSecond(run))?.Median;
+
+    /// <summary>Index of the knee, beyond which more clients add little throughput; null for a single point.</summary>
+    public int? FindKnee(TargetRuns target)
+    {
+        double[] throughputs = [.. Levels.Select(level => Throughput(level, target) ?? 0)];
+        return throughputs.Length < 2
+            ? null
+            : Array.FindIndex(throughputs, item => item >= KneeFraction * throughputs.Max());
+    }
+
+    public IReadOnlyList<string> GetFindings()
+    {
+        List<string?> sentences = [Findings.DescribeFailures(_group), .. _group.Targets.Select(Describe)];
+        foreach (var other in _group.Others)
+        {
+            var changes = GetChanges(other).ToArray();
+            string[] known =
+            [
+                .. from item in changes
+                where item.Change.Doubt == Doubt.None
+                select $"{item.Change.DescribeAmount("work")} with {Numbers.Whole(item.Clients)}",
+            ];
+            if (Levels.Count == 1 && changes is [var only])
+                sentences.Add(
+                    $"With {Numbers.Count(only.Clients, "client")}, throughput was "
+                        + $"{Numbers.Short(Throughput(Levels[0], _group.Baseline) ?? 0)} cycles per second "
+                        + $"{_group.Baseline.Phrase} "
+                        + $"and {Numbers.Short(Throughput(Levels[0], other) ?? 0)} {other.Phrase} "
+                        + $"({only.Change.DescribeAmount()})."
+                );
+            else if (known.Length > 0)
+                sentences.Add($"{Numbers.Capitalize(other.Phrase)}, the database did {Join(known)} clients.");
+            else if (changes.Length > 0 && changes.All(item => item.Change.Doubt is Doubt.OneRound or Doubt.Few))
+                sentences.Add(
+                    "A single round shows the shape of the curves, but small differences may be due to chance."
+                );
+        }
+
+        return [.. sentences.OfType<string>()];
+    }
+
+    /// <summary>Summarizes the last point of the curves, where they differ most.</summary>
+    public string Summarize()
+    {
+        var last = Levels[^1];
+        var throughputs = _group
+            .Targets.Select(target => (target.Phrase, Work: Throughput(last, target)))
+            .Where(item => item.Work is not null)
+            .Select(item => $"{Numbers.Short(item.Work!.Value)} {item.Phrase}");
+        return $"with {Numbers.Count(last.Baseline.Rounds[0].Connections, "client")}, cycles per second: "
+            + $"{string.Join(", ", throughputs)}";
+    }
+
+    private IEnumerable<(int Clients, Change Change)> GetChanges(TargetRuns other) =>
+        from level in Levels
+        let there = FindRuns(level, other)
+        where there is not null && level.Baseline != there
+        let change = level.Compare(there, run => RunMetrics.CyclesPerSecond(run))
+        where change is not null
+        select (level.Baseline.Rounds[0].Connections, change);
+
+    /// <summary>Describes a target's maximum throughput, and its throughput with the most clients.</summary>
+    private string? Describe(TargetRuns target)
+    {
+        var known = Levels
+            .Select(level => (Clients: level.Baseline.Rounds[0].Connections, Work: Throughput(level, target) ?? 0))
+            .Where(level => level.Work > 0)
+            .ToArray();
+        if (known.Length < 2)
+            return null;
+        var (best, last) = (known.MaxBy(level => level.Work), known[^1]);
+        var peak = $"{Numbers.Capitalize(target.Phrase)}, throughput ";
+        return last.Work >= KneeFraction * best.Work
+            ? $"{peak}is sustained up to {Numbers.Whole(last.Clients)} clients "
+                + $"({Numbers.Short(last.Work)} cycles per second)."
+            : $"{peak}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Short(best.Work)} cycles per "
+                + $"second) and falls to {Numbers.Short(last.Work)} with {Numbers.Whole(last.Clients)}.";
+    }
+
+    private static string Join(string[] parts) =>
+        parts.Length == 1 ? parts[0] : $"{string.Join(", ", parts[..^1])} and {parts[^1]}";
+
+    private static IEnumerable<RunResult> FindLevels(RunResult run, int connections) =>
+        run.Levels.Where(level => level.Connections == connections).Select(level => level.AsRun(run));
+}

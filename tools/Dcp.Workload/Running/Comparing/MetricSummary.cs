@@ -1,0 +1,33 @@
+using Dcp.Workload.Report;
+
+namespace Dcp.Workload.Running.Comparing;
+
+/// <summary>One metric, summarized over a target's rounds.</summary>
+/// <param name="Low">The minimum.</param>
+/// <param name="High">The maximum.</param>
+/// <param name="ImprovementPercent">
+/// Improvement of the median over the first target's, in percent; negative if worse. Null for the first target itself,
+/// or if its median is missing or 0.
+/// </param>
+/// <param name="Change">The change as a ratio, with its interval and statistical significance.</param>
+internal sealed record MetricSummary(
+    double Median,
+    double Low,
+    double High,
+    double? ImprovementPercent = null,
+    Change? Change = null
+)
+{
+    /// <returns>Null when there are no values.</returns>
+    public static MetricSummary? From(IReadOnlyList<double> values) =>
+        RoundStats.FromValues(values) is { } stats ? new MetricSummary(stats.Median, stats.Low, stats.High) : null;
+
+    /// <param name="isMoreBetter">True for throughput, false for latency.</param>
+    public MetricSummary CompareWith(MetricSummary? first, bool isMoreBetter)
+    {
+        if (first is null || first.Median == 0)
+            return this;
+        var gain = 100 * (Median - first.Median) / first.Median;
+        return this with { ImprovementPercent = isMoreBetter ? gain : -gain };
+    }
+}

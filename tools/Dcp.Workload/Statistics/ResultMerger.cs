@@ -1,0 +1,35 @@
+using Dcp.Workload.Results;
+
+namespace Dcp.Workload.Statistics;
+
+/// <summary>Merges results of the same work, from several load generators or from consecutive runs.</summary>
+/// <param name="threads">Combines the parts' client counts.</param>
+internal sealed class ResultMerger(Func<IEnumerable<int>, int> threads)
+{
+    /// <summary>Null if there are none.</summary>
+    public OperationResult? Merge(IEnumerable<OperationResult?> parts)
+    {
+        OperationResult[] results = [.. parts.OfType<OperationResult>()];
+        if (results.Length == 0)
+            return null;
+        HistogramSet sum = new();
+        foreach (var part in results)
+            sum.Add(part.Id, LatencyHistogram.FromBase64(part.Histogram));
+        return sum.ToResult(results[0].Id, threads(results.Select(part => part.Threads))) with
+        {
+            Skipped = results.All(part => part.Skipped is null) ? null : results.Sum(part => part.Skipped),
+        };
+    }
+
+    /// <summary>One for each operation.</summary>
+    public IReadOnlyList<OperationResult> MergeByOperation(IEnumerable<OperationResult> parts) =>
+        [.. parts.GroupBy(part => part.Id).Select(grouping => Merge(grouping)!)];
+
+    public static IReadOnlyList<ErrorCount> Merge(IEnumerable<ErrorCount> parts)
+    {
+        ErrorTally errors = new();
+        foreach (var error in parts)
+            errors.Add(error);
+        return errors.ToList();
+    }
+}

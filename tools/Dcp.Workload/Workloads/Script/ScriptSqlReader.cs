@@ -1,0 +1,200 @@
+using System.Text;
+using Dcp.Terminal;
+using Dcp.Workload.Connections;
+using Npgsql;
+
+namespace Dcp.Workload.Workloads.Script;
+
+/// <summary>
+/// Reads a SQL command up to its semicolon and replaces each :variable with a parameter. Quoted text and comments are
+/// left unchanged (https://www.postgresql.org/docs/current/sql-syntax-lexical.html).
+/// </summary>
+internal sealed class ScriptSqlReader(ScriptText script)
+{
+    private readonly StringBuilder _sql = new();
+    private readonly List<string> _variables = [];
+
+    /// <summary>Reads the command at the current position.</summary>
+    /// <exception cref="BadInputException">The command is unterminated or uses unsupported syntax.</exception>
+    public ScriptCommand.Sql Read()
+    {
+        var line = script.Line;
+        var depth = 0;
+        while (!script.IsAtEnd && (script.Current != ';' || depth > 0) && script.Current != '\\')
+        {
+            depth += script.Current switch
+            {
+                '(' => 1,
+                ')' => -1,
+                _ => 0,
+            };
+            ReadNext();
+        }
+
+        var (prefix, acceptsAnyRowCount) = ((string?)null, false);
+        if (script.Current == '\\')
+            (prefix, acceptsAnyRowCount) = ReadGset(line);
+        else
+            script.Position++;
+
+        var sql = _sql.ToString().Trim();
+        Func<NpgsqlParameter>[] parameters = [.. _variables.Select(_ => (Func<NpgsqlParameter>)Statement.Untyped)];
+        Statement statement = new(sql, parameters) { HasTextResults = true };
+        return new ScriptCommand.Sql(line, statement, _variables, prefix, Classify(sql, line), acceptsAnyRowCount);
+    }
+
+    private void ReadNext()
+    {
+        var start = script.Position;
+        switch (script.Current)
+        {
+            case '\'':
+                var hasEscapes =
+                    start > 0
+                    && script.Text[start - 1] is 'e' or 'E'
+                    && (start == 1 || !IsIdentifier(script.Text[start - 2]));
+                SkipQuoted('\'', hasEscapes);
+                break;
+            case '"':
+                SkipQuoted('"', hasEscapes: false);
+                break;
+            case '$':
+                SkipDollar();
+                break;
+            case ':':
+                ReadColon();
+                return;
+            default:
+                if (!script.TrySkipComment())
+                    script.Position++;
+                break;
+        }
+
+        _sql.Append(script.Text, start, script.Position - start);
+    }
+
+    private void ReadColon()
+    {
+        // A cast or named-argument notation.
+        if (script.Next is ':' or '=')
+        {
+            _sql.Append(script.Text, script.Position, 2);
+            script.Position += 2;
+            return;
+        }
+
+        var name = VariableName.ReadAt(script.Text, script.Position + 1);
+        script.Position += 1 + name.Length;
+        if (name.Length == 0)
+        {
+            _sql.Append(':');
+            return;
+        }
+
+        _variables.Add(name);
+        _sql.Append('$').Append(_variables.Count);
+    }
+
+    private void SkipQuoted(char quote, bool hasEscapes)
+    {
+        var line = script.Line;
+        for (script.Position++; ; script.Position++)
+        {
+            if (script.IsAtEnd)
+                throw script.Error(line, $"unterminated quote {quote}");
+
+            // A quote is escaped by doubling it or, in an E string, by a backslash.
+            var isPair = (hasEscapes && script.Current == '\\') || (script.Current == quote && script.Next == quote);
+            if (isPair)
+                script.Position++;
+            else if (script.Current == quote)
+                break;
+        }
+
+        script.Position++;
+    }
+
+    private void SkipDollar()
+    {
+        var isInIdentifier = script.Position > 0 && IsIdentifier(script.Text[script.Position - 1]);
+        if (isInIdentifier)
+        {
+            script.Position++;
+            return;
+        }
+
+        if (char.IsAsciiDigit(script.Next))
+            throw script.Error(script.Line, $"${script.Next} is not allowed in a script; use a :variable");
+        var tag = VariableName.ReadAt(script.Text, script.Position + 1);
+        var afterTag = script.Position + 1 + tag.Length;
+        if (afterTag >= script.Text.Length || script.Text[afterTag] != '$')
+        {
+            script.Position++;
+            return;
+        }
+
+        var delimiter = $"${tag}$";
+        var end = script.Text.IndexOf(delimiter, afterTag + 1, StringComparison.Ordinal);
+        if (end < 0)
+            throw script.Error(script.Line, $"unterminated quote {delimiter}");
+        script.Position = end + delimiter.Length;
+    }
+
+    private (string Prefix, bool AcceptsAnyRowCount) ReadGset(int line)
+    {
+        var commandLine = script.Line;
+        if (script.Next == ';')
+            throw script.Error(commandLine, "\\; is not allowed: each command is sent separately and ends with ;");
+        var meta = script.ReadLine();
+        var words = meta.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        if (words[0] is not ("\\gset" or "\\aset"))
+            throw script.Error(
+                commandLine,
+                $"{words[0]} is inside the SQL command that began on line {line}; "
+                    + "end that command with a semicolon, \\gset or \\aset"
+            );
+        if (words.Length > 2 || (words.Length == 2 && !VariableName.IsValid(words[1])))
+            throw script.Error(commandLine, $"{meta} is not allowed; expected {words[0]} or {words[0]} prefix");
+        return (words.Length == 2 ? words[1] : "", words[0] == "\\aset");
+    }
+
+    private TransactionBoundary Classify(string sql, int line)
+    {
+        string[] words = [.. FirstWords(sql).Select(w => w.ToUpperInvariant())];
+        switch (words[0])
+        {
+            case "BEGIN" or "START":
+                return TransactionBoundary.Begins;
+            case "COMMIT" or "END" or "ROLLBACK" or "ABORT":
+                if (words.Contains("CHAIN") && !words.Contains("NO"))
+                    throw script.Error(line, "AND CHAIN is not allowed: the next transaction needs its own BEGIN");
+                return words.Contains("TO") || words.Contains("PREPARED")
+                    ? TransactionBoundary.None
+                    : TransactionBoundary.Ends;
+            case "COPY":
+                throw script.Error(line, "COPY is not allowed in a script; use INSERT");
+            default:
+                return TransactionBoundary.None;
+        }
+    }
+
+    /// <summary>The first few words, or a single empty string if there are none.</summary>
+    private static string[] FirstWords(string sql)
+    {
+        ScriptText text = new("", sql);
+        List<string> words = [];
+        while (words.Count < 5)
+        {
+            text.SkipWhitespace();
+            var word = VariableName.ReadAt(sql, text.Position);
+            if (word.Length == 0)
+                break;
+            words.Add(word);
+            text.Position += word.Length;
+        }
+
+        return words.Count == 0 ? [""] : [.. words];
+    }
+
+    private static bool IsIdentifier(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '$' || c > 127;
+}
