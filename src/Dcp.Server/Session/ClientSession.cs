@@ -21,7 +21,7 @@ internal sealed partial class ClientSession : IDisposable
     private StopRequest? _stop;
     private bool _isErrorSent;
     private SessionStateTracker? _stateTracker;
-    private RequestPlanner? _planner;
+    private ClientRequest? _request;
     private RequestRetry? _retry;
     private Counters? _counters;
 
@@ -164,9 +164,6 @@ internal sealed partial class ClientSession : IDisposable
             && Lease.Server?.Connection?.UnsentBytes is null or 0
         );
 
-    /// <summary>All input of the client has been dealt with.</summary>
-    internal bool HasNoInput => Connection.Input.IsEmpty && ToServer.IsBetweenMessages;
-
     /// <summary>
     /// The settings that the client has chosen, at its login or since. Only these are restored on its next server.
     /// </summary>
@@ -229,23 +226,13 @@ internal sealed partial class ClientSession : IDisposable
             ? null
             : Statements ??= new StatementRelay(this);
 
+    /// <summary>Null until a client whose statements are not tracked has prepared one that matters.</summary>
+    internal UntrackedStatements? UntrackedStatements { get; private set; }
+
+    internal UntrackedStatements EnsureUntrackedStatements() => UntrackedStatements ??= new UntrackedStatements();
+
     /// <summary>The state that the client leaves in its session; null if it is not tracked.</summary>
     internal SessionStateTracker? StateTracker => _stateTracker ?? CreateStateTracker();
-
-    /// <summary>
-    /// A feature waits for the client's next request, whatever that is. If none does, a plain query is relayed without
-    /// asking any. A new feature of this kind adds its condition here.
-    /// </summary>
-    internal bool NeedsRequestInspection =>
-        Subscription is not null
-        || StartupDefaults is { NeedsRestore: true } or { HasPendingReset: true }
-        || ActiveStatements is { Aliases.ViewState: not StatementViewState.Closed }
-        || (Lease.NeedsLivenessProbe && Pool!.Settings.RetriesUnstarted)
-        || RecordingRetry is not null
-        || Pool!.CanRetry;
-
-    /// <summary>Chooses the path for each request.</summary>
-    internal RequestPlanner Planner => _planner ??= new RequestPlanner(this);
 
     /// <summary>The parameters from the client's startup packet; null if there were none.</summary>
     internal StartupDefaults? StartupDefaults { get; private set; }

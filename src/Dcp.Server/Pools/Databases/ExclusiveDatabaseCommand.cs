@@ -26,15 +26,6 @@ internal sealed class ExclusiveDatabaseCommand
         _database = database;
     }
 
-    /// <summary>Reads a client's query or Parse that goes to its server unchanged.</summary>
-    internal static void Inspect(ServerConnection server, Request request, ReadOnlySpan<byte> body)
-    {
-        if (request == Request.Query)
-            Inspect(server, body);
-        else if (request == Request.Parse && !body.IsEmpty)
-            Inspect(server, body[(body.IndexOf((byte)0) + 1)..]);
-    }
-
     /// <summary>Reads a client's text. For other commands this only checks the first letter.</summary>
     internal static void Inspect(ServerConnection server, ReadOnlySpan<byte> sql)
     {

@@ -1,7 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
-using Dcp.Server.PreparedStatements;
-using Dcp.Wire;
+using Dcp.Server.Sql;
 
 namespace Dcp.Server.Session;
 
@@ -20,38 +19,15 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     private const int MaxPolls = 200;
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Limit of statements that are remembered for one client.</summary>
-    private const int MaxPrepared = 100;
-
     private readonly ClientSession _session;
     private readonly List<(ClientSession Client, ServerConnection Server, bool IsBorrowed)> _reserved = [];
     private bool _mustCloseUnnamed;
 
     private BackendPidRewriter(ClientSession session) => _session = session;
 
-    /// <summary>The next request may name clients.</summary>
-    /// <param name="signalingStatements">Names of the client's statements that name clients; null if there are
-    /// none.</param>
-    /// <param name="body">Empty if it has not arrived whole.</param>
-    internal static bool IsNeeded(
-        ServerConnection server,
-        FrontendCode type,
-        ReadOnlySpan<byte> body,
-        bool signalsBackend,
-        ref HashSet<byte[]>? signalingStatements
-    )
-    {
-        if (type == FrontendCode.Bind)
-            return signalingStatements is not null
-                && StatementHeader.TryRead(type, body, out var bound)
-                && signalingStatements.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(bound.Name);
-        if (type is not (FrontendCode.Query or FrontendCode.Parse))
-            return false;
-        var mayContainPids = signalsBackend && server.Dialect.CanSignalBackends;
-        if (type == FrontendCode.Parse && (mayContainPids || signalingStatements is not null))
-            TrackStatement(body, mayContainPids, ref signalingStatements);
-        return mayContainPids;
-    }
+    /// <summary>The statement may contain process ids of clients.</summary>
+    internal static bool IsNeeded(ServerConnection server, in SqlAnalysis analysis) =>
+        analysis.HasAny(SqlTraits.SignalsBackend) && server.Dialect.CanSignalBackends;
 
     /// <summary>
     /// Replaces the process ids of clients in the next request with those of their servers, and holds these
@@ -60,7 +36,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     internal static async Task<BackendPidRewriter> BeginAsync(ClientSession session)
     {
         BackendPidRewriter rewriter = new(session);
-        var ids = ClientPidScanner.Scan(session.Connection.Input);
+        var ids = ClientPidScanner.Scan(session.PeekRequest().Input);
         var isChanged = false;
         foreach (var id in ids.Pids)
         {
@@ -76,8 +52,8 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         if (!isChanged)
             return rewriter;
         rewriter._mustCloseUnnamed = ids.IsInUnnamedStatement;
-        session.Connection.Consume(ids.Messages.Length);
-        session.Connection.PrependInput(ids.Messages);
+        session.ConsumeInput(ids.Messages.Length);
+        session.PrependInput(ids.Messages);
         return rewriter;
     }
 
@@ -105,20 +81,6 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         await ServerQuery.SyncAsync(ownServer);
         ownServer.Statements.ClearUnnamed();
         _session.Statements?.ClientStatements.ClearUnnamed();
-    }
-
-    private static void TrackStatement(
-        ReadOnlySpan<byte> parse,
-        bool mayContainPids,
-        ref HashSet<byte[]>? signalingStatements
-    )
-    {
-        if (!StatementHeader.TryRead(FrontendCode.Parse, parse, out var head))
-            return;
-        if (mayContainPids && signalingStatements is not { Count: >= MaxPrepared })
-            (signalingStatements ??= new(StatementName.Comparer)).Add(head.Name.ToArray());
-        else if (!mayContainPids)
-            signalingStatements?.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(head.Name);
     }
 
     /// <summary>Holds the client's server, so that no other client gets it. Null if there is none.</summary>

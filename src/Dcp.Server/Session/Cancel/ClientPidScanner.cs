@@ -33,21 +33,16 @@ internal sealed class ClientPidScanner
     internal ReadOnlySpan<byte> Messages => _messages;
 
     /// <summary>Finds the ids in the next request: a query, or the part of a batch that has arrived.</summary>
-    internal static ClientPidScanner Scan(ReadOnlySpan<byte> input)
+    internal static ClientPidScanner Scan(ReadOnlySpan<byte> request)
     {
-        var length = 0;
+        MessageCursor messages = new(request);
         var hasExecute = false;
-        while (RetryEligibility.TryReadMessage(input[length..], out var type, out _, out var remaining))
-        {
-            length = input.Length - remaining.Length;
+        while (messages.TryRead(out var type, out _) && type is not (FrontendCode.Query or FrontendCode.Sync))
             hasExecute |= type == FrontendCode.Execute;
-            if (type is FrontendCode.Query or FrontendCode.Sync)
-                break;
-        }
 
-        ClientPidScanner scanner = new(input[..length].ToArray());
-        for (var rest = scanner.Messages; RetryEligibility.TryReadMessage(rest, out var type, out var body, out rest); )
-            scanner.ScanMessage(type, body, length - rest.Length, hasExecute);
+        ClientPidScanner scanner = new(request[..^messages.Remaining.Length].ToArray());
+        for (MessageCursor copy = new(scanner.Messages); copy.TryRead(out var type, out var body); )
+            scanner.ScanMessage(type, body, scanner.Messages.Length - copy.Remaining.Length, hasExecute);
         return scanner;
     }
 

@@ -13,25 +13,23 @@ namespace Dcp.Server.Session;
 internal static class PreparedStatementsView
 {
     /// <summary>The next request reads the view, and has to wait until the server is ready for it.</summary>
-    internal static bool RequiresSetup(ClientSession session, ServerConnection server, StateEffects effects)
+    internal static bool RequiresSetup(ClientSession session, ServerConnection server, in SqlAnalysis analysis) =>
+        IsRead(session, analysis)
+        && session.TrackedStatements is { Aliases: not { ViewState: StatementViewState.Ready } } statements
+        && server.Replies.Status != TransactionStatus.Failed
+        && (statements.ClientStatements.Count > 0 || server.Statements.Count > 0);
+
+    /// <summary>Records the beginning of a request. The view is set up for one only.</summary>
+    internal static void OnRequest(ClientSession session, in SqlAnalysis analysis)
     {
-        var aliases = session.Statements?.Aliases;
-        if ((effects & StateEffects.ReadsPreparedList) == 0)
-        {
-            aliases?.ViewState = StatementViewState.Closed;
-            return false;
-        }
+        if (session.ActiveStatements?.Aliases is not { ViewState: not StatementViewState.Closed } aliases)
+            return;
 
-        if (aliases is { ViewState: StatementViewState.Ready })
-        {
-            aliases.ViewState = StatementViewState.InUse;
-            return false;
-        }
-
-        return session.TrackedStatements is { } statements
-            && server.Replies.Status != TransactionStatus.Failed
-            && (statements.ClientStatements.Count > 0 || server.Statements.Count > 0);
+        aliases.ViewState = IsRead(session, analysis) ? StatementViewState.InUse : StatementViewState.Closed;
     }
+
+    private static bool IsRead(ClientSession session, in SqlAnalysis analysis) =>
+        (analysis.AllEffects & StateEffects.ReadsPreparedList) != 0 && session.StateTracker is not null;
 
     /// <summary>Makes the server ready. False if the session has ended; the server is then closed.</summary>
     internal static async Task<bool> PrepareAsync(ClientSession session, ServerConnection server)

@@ -100,8 +100,8 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
         {
             if (reference.IsPrepare || clientStatements.Find(reference.Name) is not { } clientStatement)
                 continue;
-            var analysis = session.Planner.GetAnalysis(clientStatement);
-            session.StateTracker?.RecordPossible(analysis);
+            var analysis = clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects);
+            session.StateTracker?.RecordPossible(analysis, clientStatement.Statement.Body);
             deallocatesAll |= analysis.HasAny(SqlTraits.DeallocatesStatements);
         }
 

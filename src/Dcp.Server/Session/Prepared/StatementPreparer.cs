@@ -155,7 +155,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
     /// <summary>PostgreSQL refuses to change the statement's columns. Those of FETCH or EXECUTE may change.</summary>
     internal bool HasFixedShape(ClientStatement clientStatement) =>
-        session.Planner.GetAnalysis(clientStatement).HasAny(SqlTraits.Dml);
+        clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects).HasAny(SqlTraits.Dml);
 
     /// <summary>Sends a Parse that replaces the server's copy.</summary>
     /// <param name="clientStatement">The client's statement if the Parse is its own; null if it must not see the

@@ -19,6 +19,13 @@ internal sealed class StatementRelay(ClientSession session)
 
     /// <summary>The client's statement that the unnamed one deallocates; null if that does anything else.</summary>
     private ClientStatement? _deallocateTarget;
+
+    /// <summary>The last bound portal runs a statement that may deallocate all statements.</summary>
+    private bool _boundDeallocatesAll;
+
+    /// <summary>The statement that the last bound portal deallocates.</summary>
+    private ClientStatement? _boundDeallocateTarget;
+
     private ClientStatements? _clientStatements;
     private StatementScope? _scope;
 
@@ -36,17 +43,11 @@ internal sealed class StatementRelay(ClientSession session)
 
     internal bool IsUnnamedOnlyOnServer => _clientStatements is { IsUnnamedOnlyOnServer: true };
 
-    /// <summary>Records a simple query, which ends the unnamed statement.</summary>
-    internal void OnQuery(in SqlAnalysis analysis)
-    {
-        _clientStatements?.ClearUnnamed();
-        RecordEffects(analysis, default);
-    }
+    internal void ClearUnnamed() => _clientStatements?.ClearUnnamed();
 
-    private void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
+    /// <summary>Records what a statement means for the statements that are prepared, now or later.</summary>
+    internal void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
     {
-        if (analysis.Details is null && analysis.AllEffects == StateEffects.None)
-            return;
         (analysis.HasAny(SqlTraits.Ordinary) && !analysis.HasAny(SqlTraits.Dml) ? _scope : Scope)?.OnStatement(
             analysis,
             bind
@@ -80,21 +81,15 @@ internal sealed class StatementRelay(ClientSession session)
         !name.IsEmpty
             ? (
                 ClientStatements.Find(name) is { } clientStatement
-                    ? session.Planner.GetAnalysis(clientStatement)
+                    ? clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects)
                     : default
             )
         : ClientStatements.HasUnnamedBody && _deallocateTarget is null
-            ? _unnamedAnalysis.Get(ClientStatements.Unnamed, session.Planner.Rules, session.Planner.SchemaEffects)
+            ? _unnamedAnalysis.Get(ClientStatements.Unnamed, session.LexerRules, session.SchemaEffects)
         : _unnamedAnalysis.Last;
 
     /// <summary>The client has reached its limit for prepared statements.</summary>
     internal bool IsFull => ClientStatements.Size >= StatementLimits.MaxTotalBytes;
-
-    /// <summary>The last bound portal runs a statement that may deallocate all statements.</summary>
-    internal bool BoundDeallocatesAll { get; private set; }
-
-    /// <summary>The statement that the last bound portal deallocates.</summary>
-    internal ClientStatement? BoundDeallocateTarget { get; private set; }
 
     /// <summary>Records an ALTER or DROP. It only matters to clients that accept a server's old copies.</summary>
     internal void OnSchemaChanged()
@@ -107,7 +102,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// The replacement for a message depends on an earlier one that the server has not answered. Only a Parse needs
     /// <paramref name="afterName"/>.
     /// </summary>
-    internal bool MustAwaitResponses(
+    internal bool DeferIfDependent(
         ServerConnection server,
         FrontendCode type,
         ReadOnlySpan<byte> name,
@@ -132,7 +127,7 @@ internal sealed class StatementRelay(ClientSession session)
             return true;
         if (DependsOnPendingRequest(server, type, name, afterName))
             return true;
-        return NeedsShapeCheck(server, type, name) && AwaitsShape(server, name);
+        return NeedsShapeCheck(server, type, name) && DescribeIfUnknown(server, name);
     }
 
     private bool DependsOnPendingRequest(
@@ -176,7 +171,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// True if the server has to describe the statement before it runs it for the first time. The client already knows
     /// the columns, and this server may have prepared the statement after a change of the schema.
     /// </summary>
-    private bool AwaitsShape(ServerConnection server, ReadOnlySpan<byte> name)
+    private bool DescribeIfUnknown(ServerConnection server, ReadOnlySpan<byte> name)
     {
         var clientStatement = name.IsEmpty ? null : ClientStatements.Find(name);
         var isNeeded = name.IsEmpty
@@ -233,8 +228,10 @@ internal sealed class StatementRelay(ClientSession session)
         server.Statements.HasUnnamedFor(ClientStatements) ? server.Statements.UnnamedShape : ResultShape.Unknown;
 
     /// <summary>A Bind of this statement needs nothing but the server's name for it.</summary>
-    internal bool CanBindDirectly(ServerConnection server, ClientStatement clientStatement) =>
+    internal bool CanBindDirectly(ServerConnection server, ReadOnlySpan<byte> name) =>
         Aliases is null
+        && !name.IsEmpty
+        && ClientStatements.Find(name) is { } clientStatement
         && GetPreparer(server).FindUsableCopy(clientStatement) is { } copy
         && ResultShape.Matches(clientStatement.Shape, copy.Shape);
 
@@ -242,9 +239,16 @@ internal sealed class StatementRelay(ClientSession session)
     internal bool WouldReuseCopy(ServerConnection server, ReadOnlySpan<byte> afterName) =>
         session.StateTracker is null && server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
 
-    /// <summary>The error for a statement that is refused; null for all others.</summary>
-    internal ErrorFields? GetRejection(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis) =>
-        QueryRewriter.GetRejection(session, server, sql, analysis);
+    /// <summary>Sends a Parse that fails instead, if dcp rejects the statement.</summary>
+    internal bool TryRejectParse(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
+    {
+        if (QueryRewriter.GetRejection(session, server, sql, analysis) is not { } rejection)
+            return false;
+
+        session.ReadRouter?.OnRejected(rejection);
+        RejectedRequest.SendParse(server, rejection);
+        return true;
+    }
 
     /// <summary>
     /// Handles a complete Parse with a name; <paramref name="afterName"/> is the part of its body after the name. Not
@@ -372,19 +376,19 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>Records the analysis of a new unnamed statement.</summary>
     internal void CacheUnnamedAnalysis(in SqlAnalysis analysis)
     {
-        var rules = session.Planner.Rules;
+        var rules = session.LexerRules;
         _unnamedAnalysis = new CachedAnalysis(rules);
-        _unnamedAnalysis.Set(analysis, rules, session.Planner.SchemaEffects);
+        _unnamedAnalysis.Set(analysis, rules, session.SchemaEffects);
         _deallocateTarget = analysis.Details?.DeallocatedName is { } name ? ClientStatements.Find(name) : null;
     }
 
     /// <summary>Handles a Parse that was collected because it is longer than the client's input buffer.</summary>
     internal void HandleLongParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
-        var analysis = session.Planner.Analyze(afterName);
-        if (GetRejection(server, afterName, analysis) is { } rejection)
-            RejectedRequest.SendParse(server, rejection);
-        else if (!name.IsEmpty)
+        var analysis = session.Analyze(afterName);
+        if (TryRejectParse(server, afterName, analysis))
+            return;
+        if (!name.IsEmpty)
             HandleParse(server, name, afterName);
         else if (!HandleUnnamedParse(server, afterName, isComplete: true, analysis))
             StatementHeader.WriteParse(server.Connection!, [], afterName);
@@ -414,7 +418,7 @@ internal sealed class StatementRelay(ClientSession session)
         if (request == Request.Bind)
         {
             session.Counters.Binds++;
-            BoundDeallocateTarget = null;
+            _boundDeallocateTarget = null;
         }
 
         if (ClientStatements.Find(name) is not { } clientStatement)
@@ -422,7 +426,7 @@ internal sealed class StatementRelay(ClientSession session)
             Aliases?.CloseIfAliased(server, name);
             if (request == Request.Bind)
             {
-                BoundDeallocatesAll = false;
+                _boundDeallocatesAll = false;
                 // The name may have been prepared by SQL.
                 session.StateTracker?.Record(StateEffects.Executes);
             }
@@ -433,7 +437,7 @@ internal sealed class StatementRelay(ClientSession session)
 
         if (request == Request.Bind)
         {
-            BoundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
+            _boundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
             RecordAliasExecution(server, clientStatement.Statement.StatementReferences);
         }
 
@@ -443,10 +447,14 @@ internal sealed class StatementRelay(ClientSession session)
                 ? null
                 : GetPreparer(server).EnsurePrepared(clientStatement);
         if (request == Request.Bind)
-        {
-            session.StateTracker?.Record(analysis, bind, isBound: true);
-            RecordEffects(analysis, bind);
-        }
+            StatementRecorder.OnStatementSent(
+                session,
+                server,
+                analysis,
+                clientStatement.Statement.Body,
+                bind,
+                isBound: true
+            );
 
         server.Replies.OnSent(
             new PendingRequest
@@ -469,17 +477,17 @@ internal sealed class StatementRelay(ClientSession session)
     {
         if (request == Request.Bind)
         {
-            BoundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
-            BoundDeallocateTarget = _deallocateTarget;
-            if (BoundDeallocateTarget is not null)
+            _boundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
+            _boundDeallocateTarget = _deallocateTarget;
+            if (_boundDeallocateTarget is not null)
                 GetPreparer(server).EnsurePrepared(Statement.Duplicate);
 
             if (server.Replies.IsBatchOpen)
                 ClientStatements.MarkUnnamedUsedInBatch();
 
-            session.StateTracker?.Record(analysis, bind, isBound: true);
             RecordAliasExecution(server, analysis.StatementReferences);
-            RecordEffects(analysis, bind);
+            var sql = ClientStatements.HasUnnamedBody ? ClientStatements.Unnamed : default;
+            StatementRecorder.OnStatementSent(session, server, analysis, sql, bind, isBound: true);
         }
 
         EnsureUnnamed(server);
@@ -487,6 +495,28 @@ internal sealed class StatementRelay(ClientSession session)
             server.Replies.OnSent(new PendingRequest { Request = request, DescribesUnnamed = true });
         else
             server.Replies.OnSent(request);
+    }
+
+    /// <summary>Records an Execute, and its reply.</summary>
+    internal void HandleExecute(ServerConnection server, bool isUnnamedPortal)
+    {
+        session.StateTracker?.OnExecute(isUnnamedPortal);
+        if ((!_boundDeallocatesAll && _boundDeallocateTarget is null) || server.Replies.IsIgnoringRequests)
+        {
+            server.Replies.OnSent(Request.Execute);
+            return;
+        }
+
+        server.Replies.OnSent(
+            new PendingRequest
+            {
+                Request = Request.Execute,
+                MayDeallocate = true,
+                IsDeallocation = _boundDeallocateTarget is not null,
+                ClientStatement = _boundDeallocateTarget,
+                Statement = _boundDeallocateTarget is null ? null : Statement.Duplicate,
+            }
+        );
     }
 
     /// <summary>
@@ -537,30 +567,6 @@ internal sealed class StatementRelay(ClientSession session)
         return analysis.StatementReferences;
     }
 
-    /// <summary>Sends a query that uses the client's names, to a server that has no pending replies.</summary>
-    internal void SendAliasedQuery(
-        ServerConnection server,
-        StatementReference[] references,
-        ReadOnlySpan<byte> message,
-        in SqlAnalysis analysis
-    )
-    {
-        AliasedQuery rewriter = new();
-        Aliases!.Prepare(server, references, rewriter);
-        StatementAliases.SendSync(server);
-        server.Connection!.Write(message);
-        OnQuery(analysis);
-        var deallocatesAll = Aliases.RecordExecution(references) | analysis.HasAny(SqlTraits.DeallocatesStatements);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Request = Request.Query,
-                MayDeallocate = deallocatesAll,
-                ResponseRewriter = rewriter,
-            }
-        );
-    }
-
     private StatementReference[] GetReferences(ReadOnlySpan<byte> name) =>
         name.IsEmpty
             ? _unnamedAnalysis.Last.StatementReferences
@@ -579,7 +585,7 @@ internal sealed class StatementRelay(ClientSession session)
         if (references.Length == 0 || session.StateTracker is null)
             return;
         PrepareAliases(server, references);
-        BoundDeallocatesAll |= Aliases!.RecordExecution(references);
+        _boundDeallocatesAll |= Aliases!.RecordExecution(references);
     }
 
     private bool IsPreparedBySql(ReadOnlySpan<byte> name) =>

@@ -57,7 +57,7 @@ internal sealed class StatementScope(ClientSession session)
         ReadOnlySpan<byte> body
     )
     {
-        var (rules, settings) = (session.Planner.Rules, Current);
+        var (rules, settings) = (session.LexerRules, Current);
         var dependencies = ParseDependencyScan.Find(body, rules);
         var statement = Intern(body, dependencies);
         return new ClientStatement(clientStatements, name.ToArray(), statement, rules)
@@ -73,7 +73,7 @@ internal sealed class StatementScope(ClientSession session)
 
     /// <summary>The statement that a Parse of this text would get now.</summary>
     internal Statement Intern(ReadOnlySpan<byte> body) =>
-        Intern(body, ParseDependencyScan.Find(body, session.Planner.Rules));
+        Intern(body, ParseDependencyScan.Find(body, session.LexerRules));
 
     /// <summary>
     /// The client can run this copy. It must have been parsed after the client prepared the statement, because the
@@ -99,7 +99,7 @@ internal sealed class StatementScope(ClientSession session)
     {
         // A statement from another process has only its text.
         if (clientStatement.ParseSettings is null)
-            clientStatement.Dependencies = ParseDependencyScan.Find(body, session.Planner.Rules);
+            clientStatement.Dependencies = ParseDependencyScan.Find(body, session.LexerRules);
         clientStatement.RunSettings = Current;
         clientStatement.ParseSettings = clientStatement.ParseSettings?.AfterRunWith(clientStatement.RunSettings)
             ?? clientStatement.RunSettings;

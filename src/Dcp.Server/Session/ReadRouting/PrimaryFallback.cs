@@ -60,8 +60,12 @@ internal static class PrimaryFallback
         // The client's role is serializable by default, so standbys refuse all its statements.
         if (error?[ErrorFieldCode.Routine] == "GetSerializableTransactionSnapshot")
             router.UsePrimary();
-        else if (reason == RouteReason.Rejected && server.Replies.Status == TransactionStatus.Idle)
-            router.StandbyReads.RejectedReads.Add(ReadClassifier.GetFirstSql(session, request));
+        else if (
+            reason == RouteReason.Rejected
+            && server.Replies.Status == TransactionStatus.Idle
+            && new MessageCursor(request).TryRead(out var type, out var body)
+        )
+            router.StandbyReads.RejectedReads.Add(RequestSql.Get(session, type, body));
         router.SendToPrimary(reason, router.Transaction.Restart);
     }
 

@@ -46,9 +46,9 @@ internal ref struct ReadClassifier
     {
         (undeclaredTransaction, beginsBlock) = (null, false);
         ReadClassifier classifier = new(session, router);
-        if (!session.ToServer.IsBetweenMessages || classifier._config.Mode == ReadsMode.Off)
+        if (classifier._config.Mode == ReadsMode.Off)
             return RouteReason.Write;
-        var route = classifier.Classify(session.Connection.Input);
+        var route = classifier.Classify(session.PeekRequest().Messages);
         // A client that listens must see the changes that a notification is about, and no standby accepts its LISTEN.
         if (!session.Channels.IsEmpty)
             return route == RouteReason.Standby ? RouteReason.Hint : route;
@@ -56,26 +56,20 @@ internal ref struct ReadClassifier
         return route;
     }
 
-    /// <summary>The first statement of the next request; empty if there is none, or if it is unknown.</summary>
-    internal static ReadOnlySpan<byte> GetFirstSql(ClientSession session, ReadOnlySpan<byte> input) =>
-        RetryEligibility.TryReadMessage(input, out var type, out var body, out _)
-            ? RequestSql.Get(session, type, body)
-            : default;
-
     /// <summary>
     /// Checks all statements of a batch, up to its Sync. Without the Sync, the rest of the batch is unknown.
     /// </summary>
-    private RouteReason Classify(ReadOnlySpan<byte> input)
+    private RouteReason Classify(MessageCursor messages)
     {
         RouteReason? route = null;
         ReadOnlySpan<byte> parsedName = default;
         var isParsed = false;
-        while (RetryEligibility.TryReadMessage(input, out var type, out var body, out var rest))
+        while (messages.TryRead(out var type, out var body))
         {
             switch (type)
             {
                 case FrontendCode.Query:
-                    return route is null ? ClassifySql(type, body, rest) : RouteReason.Write;
+                    return route is null ? ClassifySql(type, body, messages) : RouteReason.Write;
                 case FrontendCode.Sync:
                     return route ?? RouteReason.Write;
                 case FrontendCode.Bind
@@ -87,7 +81,7 @@ internal ref struct ReadClassifier
                 case FrontendCode.Parse or FrontendCode.Bind:
                     isParsed = type == FrontendCode.Parse && body.Contains((byte)0);
                     parsedName = isParsed ? body[..body.IndexOf((byte)0)] : default;
-                    var statementRoute = ClassifySql(type, GetFirstSql(_session, input), rest);
+                    var statementRoute = ClassifySql(type, RequestSql.Get(_session, type, body), messages);
                     // The following statements are part of the transaction that begins here.
                     if (_beginsBlock || statementRoute != RouteReason.Standby)
                         return statementRoute;
@@ -96,8 +90,6 @@ internal ref struct ReadClassifier
                 default:
                     return RouteReason.Write;
             }
-
-            input = rest;
         }
 
         return RouteReason.Write;
@@ -107,20 +99,20 @@ internal ref struct ReadClassifier
     /// The next request declares its transaction read-only, by a SET TRANSACTION and nothing else, and in a way that
     /// standbys support.
     /// </summary>
-    /// <param name="input">Begins with the request.</param>
-    internal static bool DeclaresReadOnly(ClientSession session, ReadOnlySpan<byte> input) =>
-        RetryEligibility.TryReadMessage(input, out var type, out _, out var rest)
-        && TransactionStart.ParseSet(GetFirstSql(session, input)) is { IsReadOnly: true, IsSerializable: false }
+    /// <param name="rest">Stands before the request.</param>
+    internal static bool DeclaresReadOnly(ClientSession session, MessageCursor rest) =>
+        rest.TryRead(out var type, out var body)
+        && TransactionStart.ParseSet(RequestSql.Get(session, type, body)) is { IsReadOnly: true, IsSerializable: false }
         && TrySkip(type, ref rest);
 
     /// <summary>
     /// Skips the further messages for a statement of the extended protocol. False if the client does not run it now.
     /// </summary>
-    private static bool TrySkip(FrontendCode type, ref ReadOnlySpan<byte> rest)
+    private static bool TrySkip(FrontendCode type, ref MessageCursor rest)
     {
         while (type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe)
         {
-            if (!RetryEligibility.TryReadMessage(rest, out type, out _, out rest))
+            if (!rest.TryRead(out type, out _))
                 return false;
         }
 
@@ -128,7 +120,7 @@ internal ref struct ReadClassifier
     }
 
     /// <param name="rest">The input after the message that has the text.</param>
-    private RouteReason ClassifySql(FrontendCode type, ReadOnlySpan<byte> sql, ReadOnlySpan<byte> rest)
+    private RouteReason ClassifySql(FrontendCode type, ReadOnlySpan<byte> sql, MessageCursor rest)
     {
         var wantsStandby = _settings.WantsStandby;
         // Most texts begin with SELECT. They have no hint, and begin no transaction.
@@ -155,7 +147,7 @@ internal ref struct ReadClassifier
         if (_isSerializable)
             return RouteReason.Transaction;
         // If the client declares that it only reads, the standby enforces that.
-        var analysis = _session.Planner.Analyze(sql);
+        var analysis = _session.PeekRequest().Analyze(sql);
         if (_settings.IsReadOnly || wantsStandby == true)
             return analysis.IsPlain && !analysis.NeedsPrimary(includeHostDependent: wantsStandby != true)
                 ? RouteReason.Standby
@@ -173,16 +165,13 @@ internal ref struct ReadClassifier
     /// <summary>
     /// The route of a transaction that its next statement may declare read-only. That statement may have arrived too.
     /// </summary>
-    private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart start, ReadOnlySpan<byte> rest)
+    private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart start, MessageCursor rest)
     {
         if (!TrySkip(type, ref rest))
             return RouteReason.Transaction;
         var isAlone = type == FrontendCode.Query;
-        if (
-            !isAlone
-            && RetryEligibility.TryReadMessage(rest, out var next, out _, out var afterSync)
-            && next == FrontendCode.Sync
-        )
+        var afterSync = rest;
+        if (!isAlone && afterSync.TryRead(out var next, out _) && next == FrontendCode.Sync)
         {
             isAlone = true;
             rest = afterSync;

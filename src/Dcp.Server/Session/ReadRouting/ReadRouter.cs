@@ -95,9 +95,6 @@ internal sealed class ReadRouter
     /// <summary>The request waits in the <see cref="StandbyGuard"/>.</summary>
     internal bool IsInGuard { get; set; }
 
-    /// <summary>The next request has to pass the <see cref="StandbyGuard"/>.</summary>
-    internal bool NeedsGuard { get; private set; }
-
     /// <summary>
     /// The relay has sent a request to a standby, whose response it must <see cref="InspectResponse"/>.
     /// </summary>
@@ -141,7 +138,7 @@ internal sealed class ReadRouter
     internal void OnTransactionMoved() => MovedTransaction = null;
 
     /// <summary>Lets the next request go to the client's standby.</summary>
-    internal void ApproveRequest() => (_approvedRequest, NeedsGuard) = (_session.Lease.RequestNumber, false);
+    internal void ApproveRequest() => _approvedRequest = _session.Lease.RequestNumber;
 
     /// <summary>Takes back the count of a request that gets another route.</summary>
     internal void UndoCount(RouteReason route) => _poolReads.Record(_session.Reactor.Index, route, -1);
@@ -197,31 +194,52 @@ internal sealed class ReadRouter
         _forcedReason = null;
     }
 
-    /// <summary>
-    /// The next request must be intercepted: because of its route, or because it is dcp that answers it. To be asked
-    /// about each request.
-    /// </summary>
-    /// <param name="input">The client's input, beginning with the request.</param>
-    /// <param name="isPlain">The request is a query with a plain text and no advisory lock.</param>
-    /// <param name="isAlone">No earlier message waits to be sent.</param>
-    internal bool BeginRequest(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain, bool isAlone)
+    /// <summary>Records the next request for a server, before it is planned. It may be seen several times.</summary>
+    internal void Observe(ServerConnection server, ClientRequest request)
     {
-        NeedsGuard = false;
         if (IsOnStandby)
-            return !isAlone || server.Replies.IsBusy || MustGuard(server, input) || !TryRelay(server, input, isPlain);
-        if (!_isRead)
-            _history.SetWriterSlot(Settings.SessionSlot, Selector.Now);
-
-        // If the server is in sync, this is the request that begins the transaction.
-        if (_undeclaredTransaction is not null && !server.Replies.IsInSync)
         {
-            if (ReadClassifier.DeclaresReadOnly(_session, input))
-                return true;
-            _undeclaredTransaction = null;
+            // The request for which the standby was chosen has been inspected then.
+            if (server.Replies.IsBusy || IsApproved || _selectedRequest == _session.Lease.RequestNumber)
+                return;
+
+            Transaction.Inspect(request, server.Replies.Status);
+            Selector.Begin(Transaction.TakesSnapshot);
+            return;
         }
 
-        return WalPositionRequest.Matches(ReadClassifier.GetFirstSql(_session, input));
+        if (!_isRead)
+            _history.SetWriterSlot(Settings.SessionSlot, Selector.Now);
+        if (IsDeclaredReadOnly(server) && !ReadClassifier.DeclaresReadOnly(_session, request.Messages))
+            _undeclaredTransaction = null;
     }
+
+    /// <summary>The observed request declares a transaction on the primary read-only, in which nothing has run.</summary>
+    /// <remarks>If the server is in sync, this is the request that begins the transaction.</remarks>
+    internal bool IsDeclaredReadOnly(ServerConnection server) =>
+        _undeclaredTransaction is not null && !server.Replies.IsInSync;
+
+    /// <summary>The observed request has arrived after the choice of its standby, or the server is new.</summary>
+    internal bool RequiresGuard(ServerConnection server) =>
+        !IsApproved
+        && (
+            _selectedRequest == _session.Lease.RequestNumber
+                ? !server.IsLagVerified && Transaction.TakesSnapshot
+                : Transaction.TakesSnapshot || (Transaction.NeedsPrimary && Transaction.CanFallBack)
+        );
+
+    private bool IsApproved => Selector.UsesFollowerReads || _approvedRequest == _session.Lease.RequestNumber;
+
+    /// <summary>Keeps a copy of a read for the primary, in case the standby does not run it.</summary>
+    internal void CopyRead(ServerConnection server, ClientRequest request)
+    {
+        ClearRelayed();
+        var retry = _session.EnsureRetry();
+        _relayedRetry = retry.TryBeginRead(server, request) ? retry : null;
+    }
+
+    /// <summary>Records that dcp rejects a statement. The client may then try it again on the primary.</summary>
+    internal void OnRejected(ErrorFields rejection) => NeedsPrimary |= StandbyGuard.IsForStandby(rejection);
 
     /// <summary>
     /// Holds the response of a standby until it is clear that it belongs to the client; then null. NeedInput: more of
@@ -259,7 +277,7 @@ internal sealed class ReadRouter
     /// True if the client's transaction is to leave the primary, because the next request declares it read-only.
     /// Nothing has run in it. If no standby can be used now, it stays, as reads do.
     /// </summary>
-    internal bool MustLeavePrimary(ServerConnection server)
+    internal bool TryLeavePrimary(ServerConnection server)
     {
         if (_undeclaredTransaction is not { } start || server.Replies.Status != TransactionStatus.InTransaction)
             return false;
@@ -287,7 +305,7 @@ internal sealed class ReadRouter
     /// True if the client waits in the queue of a standby that is no longer usable, and must choose again. Otherwise
     /// the client is woken to check this again.
     /// </summary>
-    internal bool MustLeaveQueue()
+    internal bool TryLeaveStandbyQueue()
     {
         if (_session.Waiter.Failure is not null)
         {
@@ -349,50 +367,13 @@ internal sealed class ReadRouter
         if (route != RouteReason.Standby)
             return route;
         if (_beginsBlock && !Selector.UsesFollowerReads)
-            Transaction.Inspect(_session.Connection.Input, TransactionStatus.Idle);
+            Transaction.Inspect(_session.PeekRequest(), TransactionStatus.Idle);
         else
             Transaction.OnSingleRead();
         if (Transaction.NeedsPrimary)
             return RouteReason.Function;
         Selector.Begin(Transaction.TakesSnapshot);
         return route;
-    }
-
-    /// <summary>The next request has arrived after the choice of its standby, or the server is new.</summary>
-    private bool MustGuard(ServerConnection server, ReadOnlySpan<byte> input)
-    {
-        var requestNumber = _session.Lease.RequestNumber;
-        if (Selector.UsesFollowerReads || _approvedRequest == requestNumber)
-            return false;
-        if (_selectedRequest == requestNumber)
-            return NeedsGuard = !server.IsLagVerified && Transaction.TakesSnapshot;
-        Transaction.Inspect(input, server.Replies.Status);
-        Selector.Begin(Transaction.TakesSnapshot);
-        return NeedsGuard = Transaction.TakesSnapshot || (Transaction.NeedsPrimary && Transaction.CanFallBack);
-    }
-
-    /// <summary>
-    /// Lets the relay send the next request to a standby, with a copy for the primary in case the standby does not
-    /// run it. False if the request must be intercepted, because dcp may refuse it or it has not arrived whole.
-    /// </summary>
-    private bool TryRelay(ServerConnection server, ReadOnlySpan<byte> input, bool isPlain)
-    {
-        ClearRelayed();
-        var isQuery = input[0] == (byte)FrontendCode.Query;
-        // The first text of a transaction was searched when its route was chosen.
-        var isInTransaction = !server.Replies.IsInSync;
-        if (
-            isQuery
-            && (
-                !isPlain || (isInTransaction && WalPositionRequest.Matches(ReadClassifier.GetFirstSql(_session, input)))
-            )
-        )
-            return false;
-        var retry = _session.EnsureRetry();
-        if (!retry.TryBeginRead(server))
-            return false;
-        _relayedRetry = retry;
-        return true;
     }
 
     /// <summary>Lets the client wait, as it would in a pool's queue. Always false.</summary>

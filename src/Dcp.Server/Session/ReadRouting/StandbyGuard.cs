@@ -10,8 +10,11 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class StandbyGuard
 {
+    private const string NeedsPrimaryMessage =
+        "cannot use advisory locks or cursors WITH HOLD in a read-only transaction on a standby";
+
     /// <summary>
-    /// Intercept: the request may be sent now. NeedServer: it waits for the primary. InTransaction: it was canceled.
+    /// NextRequest: the request may be sent now. NeedServer: it waits for the primary. InTransaction: it was canceled.
     /// SessionEnded: the session has ended.
     /// </summary>
     internal static async Task<RelayResult> RunAsync(ClientSession session, ServerConnection server, ReadRouter router)
@@ -41,7 +44,7 @@ internal static class StandbyGuard
 
         // A transaction that has read stays where it is, even if that standby has fallen behind.
         router.ApproveRequest();
-        return RelayResult.Intercept;
+        return RelayResult.NextRequest;
     }
 
     /// <summary>
@@ -64,19 +67,21 @@ internal static class StandbyGuard
         if (!router.IsOnStandby || (!usesAdvisoryLocks && (analysis.AllEffects & StateEffects.HeldCursors) == 0))
             return null;
         // The request is about to move.
-        if (router.NeedsGuard && router.CanFallBack)
+        if (router.RequiresGuard(server) && router.CanFallBack)
             return null;
-        router.UsePrimary();
         return ErrorFields.Create(
             "ERROR",
             SqlState.FeatureNotSupported,
-            "cannot use advisory locks or cursors WITH HOLD in a read-only transaction on a standby",
+            NeedsPrimaryMessage,
             usesAdvisoryLocks
                 ? "The lock would not block clients on the primary."
                 : "An open cursor would prevent writes.",
             "Retry the transaction. It will run on the primary."
         );
     }
+
+    /// <summary>The primary would have run the rejected statement.</summary>
+    internal static bool IsForStandby(ErrorFields rejection) => rejection.Message == NeedsPrimaryMessage;
 
     private static RelayResult FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
     {
@@ -88,7 +93,7 @@ internal static class StandbyGuard
 
     /// <summary>A request that has not arrived whole cannot be dropped, so the server gets it.</summary>
     private static bool IsCanceled(ClientSession session) =>
-        session.Waiter.IsCancelRequested && RetryEligibility.GetFirstRequestLength(session.Connection.Input) > 0;
+        session.Waiter.IsCancelRequested && session.PeekRequest().Length > 0;
 
     /// <summary>Drops the request, and lets its transaction fail as if the server had canceled it.</summary>
     private static async Task<RelayResult> CancelAsync(ClientSession session, ServerConnection server)
@@ -110,8 +115,7 @@ internal static class StandbyGuard
 
         var client = session.Connection;
         session.StateTracker?.OnEvents(RelayEvents.Failed);
-        client.Consume(RetryEligibility.GetFirstRequestLength(client.Input));
-        session.Planner.ClearAnalysis();
+        session.ConsumeInput(session.PeekRequest().Length);
         BackendMessages.WriteErrorResponse(client, ClientLoop.CanceledError);
         BackendMessages.WriteReadyForQuery(client, status);
         client.Flush();

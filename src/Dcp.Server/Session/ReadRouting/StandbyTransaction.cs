@@ -72,7 +72,7 @@ internal sealed class StandbyTransaction(ClientSession session)
         );
 
     /// <summary>Reads the next request, up to its Sync. It may be seen several times before it is sent.</summary>
-    internal void Inspect(ReadOnlySpan<byte> input, TransactionStatus status)
+    internal void Inspect(ClientRequest request, TransactionStatus status)
     {
         if (status == TransactionStatus.Idle)
             _before = default;
@@ -82,17 +82,17 @@ internal sealed class StandbyTransaction(ClientSession session)
             _parameters = session.Parameters;
         (_after, _requestNumber, _status, _statementCount) = (_before, session.Lease.RequestNumber, status, 0);
         TakesSnapshot = NeedsPrimary = _endsFirst = _hasEnded = false;
-        if (!TryInspectRequest(input))
+        if (!TryInspectRequest(request))
             OnUnknownSql();
         TakesSnapshot &= status != TransactionStatus.Failed;
     }
 
     /// <summary>False if the rest of the request has not arrived.</summary>
-    private bool TryInspectRequest(ReadOnlySpan<byte> input)
+    private bool TryInspectRequest(ClientRequest request)
     {
         ReadOnlySpan<byte> name = default,
             parsed = default;
-        for (var rest = input; RetryEligibility.TryReadMessage(rest, out var type, out var body, out rest); )
+        for (var messages = request.Messages; messages.TryRead(out var type, out var body); )
         {
             if (type is FrontendCode.Query or FrontendCode.FunctionCall or FrontendCode.Sync)
             {
@@ -125,8 +125,7 @@ internal sealed class StandbyTransaction(ClientSession session)
         }
 
         // A text that is too long to arrive whole is not proven to read.
-        NeedsPrimary |=
-            RequestPlanner.NeedsBody(input[0]) && !RetryEligibility.TryReadMessage(input, out _, out _, out _);
+        NeedsPrimary |= request.Shape == RequestShape.Partial && StatementHeader.NeedsBody((byte)request.Type);
         return false;
     }
 
@@ -143,7 +142,7 @@ internal sealed class StandbyTransaction(ClientSession session)
             return;
         }
 
-        var analysis = session.Planner.Analyze(sql);
+        var analysis = session.PeekRequest().Analyze(sql);
         var isHinted = session.ReadRouter!.Settings.WantsStandby == true;
         NeedsPrimary |= analysis.NeedsPrimary(includeHostDependent: !isHinted);
         if (!ReadRoutingScan.IsSelect(sql) && TryInspectControl(sql, analysis, isExecuted))

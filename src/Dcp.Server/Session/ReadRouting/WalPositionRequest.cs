@@ -45,26 +45,24 @@ internal static class WalPositionRequest
             )
             : null;
 
-    /// <summary>Replaces the next request if it asks for the position.</summary>
+    /// <summary>Replaces the next request, which asks for the position. False if the server cannot tell it now.</summary>
     internal static bool TryReplace(ClientSession session, ServerConnection server)
     {
-        var client = session.Connection;
-        if (
-            !server.Replies.IsInSync
-            || !server.Dialect.HasStandbys
-            || !RetryEligibility.TryReadMessage(client.Input, out var type, out var body, out var rest)
-            || type is not (FrontendCode.Query or FrontendCode.Parse)
-            || !Matches(RequestSql.Get(session, type, body))
-        )
+        var request = session.PeekRequest();
+        if (!server.Replies.IsInSync || !server.Dialect.HasStandbys)
             return false;
+
+        var body = request.Body;
         ArrayBufferWriter<byte> replacement = new();
-        if (type == FrontendCode.Query)
+        if (request.Type == FrontendCode.Query)
             FrontendMessages.WriteQuery(replacement, Sql);
-        else
+        else if (request.Type == FrontendCode.Parse)
             FrontendMessages.WriteParse(replacement, body[..body.IndexOf((byte)0)], [.. Sql, 0, 0, 0]);
-        client.Consume(client.Input.Length - rest.Length);
-        client.PrependInput(replacement.WrittenSpan);
-        session.Planner.ClearAnalysis();
+        else
+            return false;
+
+        session.ConsumeInput(MessageScanner.HeaderSize + body.Length);
+        session.PrependInput(replacement.WrittenSpan);
         return true;
     }
 }

@@ -12,11 +12,14 @@ namespace Dcp.Server.Session;
 /// and puts them in another. Bodies are streamed, whatever their length.
 /// </summary>
 /// <remarks>
-/// Of all features, it knows only the reply queue and the names of prepared statements. The <see
-/// cref="RequestPlanner"/> stops a request that needs more, and an <see cref="InterceptedRequest"/> runs it.
+/// Of all features, it knows only the reply queue and the names of prepared statements. It stops before each request,
+/// so that the caller can plan it.
 /// </remarks>
 internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 {
+    /// <summary>Limit of a query that is collected as it passes, in bytes. A longer one is not analyzed.</summary>
+    internal const int MaxAnalyzedLength = 1024 * 1024;
+
     private enum DiscardMode : byte
     {
         None,
@@ -39,6 +42,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     /// <summary>The part of a Parse or Bind that has arrived, if it is longer than the input holds.</summary>
     private LongMessage? _longMessage;
 
+    /// <summary>The part of such a long query that has been sent. It is analyzed when it is complete.</summary>
+    private MessageBodyBuffer? _longQuery;
+
     /// <summary>The client's error, after <see cref="RelayResult.ClientViolation"/>.</summary>
     internal string? Violation { get; private set; }
 
@@ -52,16 +58,23 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     internal readonly bool IsBetweenMessages =>
         _longMessage is null && !_isHeaderHeld && _discardMode == DiscardMode.None && _scanner.AtBoundary;
 
-    /// <summary>Maximum length of a query, as in its header; 0 if queries are refused.</summary>
-    internal readonly int MaxQueryLength => rejectsQueries ? 0 : maxLength;
+    internal readonly bool RejectsQueries => rejectsQueries;
 
     internal readonly int MaxLength => maxLength;
 
     /// <summary>Frees the memory of a partly collected message.</summary>
-    internal readonly void Free() => _longMessage?.Free();
+    internal readonly void Free()
+    {
+        _longMessage?.Free();
+        _longQuery?.Free();
+    }
 
     /// <summary>Drops the rest of a message, because its server is gone.</summary>
-    internal void DiscardRemainder() => _isForwarding = false;
+    internal void DiscardRemainder()
+    {
+        _longQuery?.Free();
+        (_isForwarding, _longQuery) = (false, null);
+    }
 
     /// <summary>Begins to intercept the next request, or one that was sent in another form.</summary>
     internal void BeginIntercepted(bool isSent) => _hasSentRequest = isSent;
@@ -90,130 +103,81 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         || _isHeaderHeld
         || (client.Input.Length > 0 && client.Input[0] != (byte)FrontendCode.Sync);
 
-    /// <summary>
-    /// Handles as much of the client's input as possible. Without a server, it stops before the first request.
-    /// </summary>
-    /// <param name="statements">The client's prepared statements; null if their names are not replaced.</param>
-    /// <param name="planner">Chooses the path of each request; null to relay all of them.</param>
-    /// <param name="isIntercepted">Only one request is sent, with all its messages.</param>
-    internal RelayResult Run(
-        Connection client,
-        ServerConnection? server,
-        StatementRelay? statements,
-        RequestPlanner? planner,
-        bool isIntercepted = false
-    )
+    /// <summary>Handles the client's input, up to the next request that has not been planned.</summary>
+    /// <param name="isBegun">The request at the start of the input has been planned.</param>
+    internal RelayResult Run(ClientSession session, bool isBegun = false)
     {
-        if (_longMessage?.Continue(client, server, statements, planner) is { } blocked)
-            return blocked == RelayResult.ClientViolation ? Reject(StatementLimits.MemoryLimitMessage) : blocked;
+        var (server, statements) = (session.Lease.Server, session.TrackedStatements);
+        var result = ResumeMessage(session);
+        if (result != RelayResult.Accepted)
+            return result;
 
-        _longMessage = null;
-        if (_isHeaderHeld)
-        {
-            var step = HandleMessage(_scanner.Type, default, server, statements, planner);
-            if (step is not (RelayResult.NeedInput or RelayResult.Rejected))
-                return step;
-            if (_isForwarding)
-                server!.Connection!.Write(_scanner.Header);
-            _isHeaderHeld = false;
-            if (step == RelayResult.Rejected)
-                return step;
-        }
-
-        RelayCursor cursor = new(client.Input, server?.Connection);
-        var result = RelayResult.NeedInput;
-        while (cursor.HasMore || IsInEmptyMessage)
+        RelayCursor cursor = new(session.Connection.Input, server?.Connection);
+        while (result == RelayResult.Accepted && (cursor.HasMore || IsInEmptyMessage))
         {
             var rest = cursor.Remaining;
+            SqlAnalysis analysis = default;
             if (_scanner.AtBoundary && _discardMode == DiscardMode.None)
             {
-                if (planner is not null && StatementHeader.IsIncomplete(rest, maxLength))
+                var isFirst = cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isBegun);
+                result =
+                    StatementHeader.IsIncomplete(rest, maxLength) ? RelayResult.NeedInput
+                    : server is null || isFirst || ContinuesRequest(server, rest[0]) ? RelayResult.Accepted
+                    : session.Lease.IsIntercepting ? RelayResult.NeedResponses
+                    // After a failed COPY it is unknown which reply belongs to which request.
+                    : server.Replies.NeedsResync ? RelayResult.Accepted
+                    : RelayResult.NextRequest;
+                if (result != RelayResult.Accepted)
                     break;
-                result = isIntercepted
-                    ? CheckSameRequest(server!, planner, rest[0], isFirstMessage: cursor.Position == 0)
-                    : ChoosePath(server, planner, rest, isFirstMessage: cursor.Position == 0);
-                if (result != RelayResult.NeedInput || planner is { NeedsMoreInput: true })
-                    break;
-                if (statements is not null && MayNameStatement(rest[0]))
-                {
-                    var handling = HandleStatementMessage(server, statements, planner, ref cursor, out result);
-                    if (handling == Handling.Deferred || result != RelayResult.NeedInput)
-                        break;
-                    if (handling == Handling.Handled)
-                        continue;
-                }
+
+                if (server is not null && (FrontendCode)rest[0] is FrontendCode.Query or FrontendCode.Parse)
+                    analysis = Analyze(session, rest, isFirst);
+                if (statements is not null && TryHandleStatement(server, statements, analysis, ref cursor, out result))
+                    continue;
             }
 
             if (_scanner.TryReadComplete(rest, out var total))
             {
-                var body = rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength);
-                result = HandleMessage(_scanner.Type, body, server, statements, planner);
-                if (result is not (RelayResult.NeedInput or RelayResult.Rejected))
-                    break;
-                Advance(ref cursor, total);
-                if (result == RelayResult.Rejected)
-                    break;
-                continue;
+                result = HandleMessage(session, rest.Slice(MessageScanner.HeaderSize, _scanner.BodyLength), analysis);
+                if (result is RelayResult.Accepted or RelayResult.Rejected)
+                    Advance(ref cursor, total);
             }
-
-            result = HandlePartialMessage(server, statements, planner, ref cursor);
-            if (result != RelayResult.NeedInput)
-                break;
+            else
+            {
+                result = HandlePartialMessage(session, ref cursor);
+            }
         }
 
         _hasSentRequest |= cursor.Position > 0;
         cursor.Flush();
-        client.Consume(cursor.Position);
-        return result;
+        if (cursor.Position > 0)
+            session.ConsumeInput(cursor.Position);
+        return result == RelayResult.Accepted ? RelayResult.NeedInput : result;
+    }
+
+    /// <summary>Continues with a message of which an earlier run has consumed a part, and sent nothing.</summary>
+    private RelayResult ResumeMessage(ClientSession session)
+    {
+        if (_longMessage?.Continue(session) is { } blocked and not RelayResult.Accepted)
+            return blocked == RelayResult.ClientViolation ? Reject(StatementLimits.MemoryLimitMessage) : blocked;
+
+        _longMessage = null;
+        return _isHeaderHeld ? HandleHeader(session) : RelayResult.Accepted;
     }
 
     /// <summary>The header of a message without a body was read, so the message is complete.</summary>
     private readonly bool IsInEmptyMessage =>
         !_scanner.AtBoundary && _scanner.HeaderFilled == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
 
-    /// <summary>Chooses the path at the beginning of a request. It stays the same until the end.</summary>
-    private readonly RelayResult ChoosePath(
-        ServerConnection? server,
-        RequestPlanner? planner,
-        ReadOnlySpan<byte> input,
-        bool isFirstMessage
-    )
-    {
-        // Within a batch, only messages with SQL still have to be read.
-        var isMidBatch = server is { Replies.IsBatchOpen: true } && !RequestPlanner.NeedsBody(input[0]);
-        if (planner is null || (isMidBatch && !planner.NeedsMoreInput) || !planner.TryBeginRequest(input, maxLength))
-            return RelayResult.NeedInput;
-        var mustRelay = server is null || server.Replies is { IsIgnoringRequests: true } or { IsBatchOpen: true };
-        return !mustRelay && planner.PlanInterception(server!, input, isFirstMessage)
-            ? RelayResult.Intercept
-            : RelayResult.NeedInput;
-    }
+    /// <summary>The message belongs to a request that has begun, which includes the data of its COPY.</summary>
+    private static bool ContinuesRequest(ServerConnection server, byte type) =>
+        server.Replies is { IsBatchOpen: true } or { IsIgnoringRequests: true } || !ClientRequest.CanBeginWith(type);
 
-    /// <summary>
-    /// Decides whether a message belongs to the intercepted request, including the data of its COPY. Other requests
-    /// wait.
-    /// </summary>
-    private readonly RelayResult CheckSameRequest(
-        ServerConnection server,
-        RequestPlanner? planner,
-        byte type,
-        bool isFirstMessage
-    )
-    {
-        if (!_hasSentRequest && isFirstMessage)
-            return RelayResult.NeedInput;
-
-        planner?.ClearAnalysis();
-        var isPart =
-            (FrontendCode)type
-                is FrontendCode.CopyData
-                    or FrontendCode.CopyDone
-                    or FrontendCode.CopyFail
-                    or FrontendCode.Flush
-                    or FrontendCode.Terminate
-            || server.Replies is { IsBatchOpen: true } or { IsIgnoringRequests: true };
-        return isPart ? RelayResult.NeedInput : RelayResult.NeedResponses;
-    }
+    /// <summary>The analysis of a Query or Parse. That of a request's first message is known from its plan.</summary>
+    private static SqlAnalysis Analyze(ClientSession session, ReadOnlySpan<byte> input, bool isFirst) =>
+        !new MessageCursor(input).TryRead(out var type, out var body) ? SqlAnalysis.TooLong
+        : isFirst ? session.PeekRequest().Analysis
+        : session.Analyze(RequestSql.Get(session, type, body));
 
     private readonly void Advance(ref RelayCursor cursor, int count)
     {
@@ -224,12 +188,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     }
 
     /// <summary>Handles the next part of a message that is not complete in the input.</summary>
-    private RelayResult HandlePartialMessage(
-        ServerConnection? server,
-        StatementRelay? statements,
-        RequestPlanner? planner,
-        ref RelayCursor cursor
-    )
+    private RelayResult HandlePartialMessage(ClientSession session, ref RelayCursor cursor)
     {
         switch (_scanner.Next(cursor.Remaining, out var consumed))
         {
@@ -239,21 +198,42 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
             case ScanResult.NeedHeader:
                 // The scanner keeps this part of a header, which is sent only when the whole header is known.
                 cursor.Drop(consumed);
-                return RelayResult.NeedInput;
+                return RelayResult.Accepted;
             case ScanResult.Header:
                 cursor.Drop(consumed);
-                var step = HandleMessage(_scanner.Type, default, server, statements, planner);
-                if (step is not (RelayResult.NeedInput or RelayResult.Rejected))
-                    _isHeaderHeld = true;
-                else if (_isForwarding)
-                    server!.Connection!.Write(_scanner.Header);
-                return step;
+                return HandleHeader(session);
             default:
-                if (_isForwarding)
-                    planner?.OnForwardPart(cursor.Remaining[..consumed]);
+                if (_isForwarding && _longQuery is not null)
+                    CollectQuery(session, cursor.Remaining[..consumed]);
                 Advance(ref cursor, consumed);
-                return RelayResult.NeedInput;
+                return RelayResult.Accepted;
         }
+    }
+
+    /// <summary>Handles a message whose header has been consumed, and whose body will be streamed.</summary>
+    private RelayResult HandleHeader(ClientSession session)
+    {
+        var result = HandleMessage(session, default, SqlAnalysis.TooLong);
+        _isHeaderHeld = result is not (RelayResult.Accepted or RelayResult.Rejected);
+        if (!_isHeaderHeld && _isForwarding)
+            session.Lease.Server!.Connection!.Write(_scanner.Header);
+        return result;
+    }
+
+    private void CollectQuery(ClientSession session, ReadOnlySpan<byte> part)
+    {
+        _longQuery!.Add(part);
+        if (!_longQuery.IsComplete)
+            return;
+
+        StatementRecorder.OnStatementSent(
+            session,
+            session.Lease.Server!,
+            session.Analyze(_longQuery.Body),
+            _longQuery.Body
+        );
+        _longQuery.Free();
+        _longQuery = null;
     }
 
     private RelayResult DiscardMessage(FrontendCode type)
@@ -262,126 +242,108 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         var isLast = _discardMode == DiscardMode.OneMessage || type == FrontendCode.Sync;
         if (isLast)
             _discardMode = DiscardMode.None;
-        return isLast && type == FrontendCode.Sync ? RelayResult.Rejected : RelayResult.NeedInput;
+        return isLast && type == FrontendCode.Sync ? RelayResult.Rejected : RelayResult.Accepted;
     }
 
     /// <summary>
-    /// Decides about a message of this type. NeedInput: take the message; <see cref="_isForwarding"/> says whether the
-    /// server receives it.
+    /// Handles the message whose header the scanner has read. If it is accepted, <see cref="_isForwarding"/> says
+    /// whether the server receives it.
     /// </summary>
     /// <param name="body">Empty if it has not arrived whole.</param>
-    private RelayResult HandleMessage(
-        byte type,
-        ReadOnlySpan<byte> body,
-        ServerConnection? server,
-        StatementRelay? statements,
-        RequestPlanner? planner
-    )
+    private RelayResult HandleMessage(ClientSession session, ReadOnlySpan<byte> body, in SqlAnalysis analysis)
     {
-        if (_discardMode != DiscardMode.None && (FrontendCode)type != FrontendCode.Terminate)
-            return DiscardMessage((FrontendCode)type);
-        _isForwarding = true;
-        Request request;
-        switch ((FrontendCode)type)
+        var (type, server) = ((FrontendCode)_scanner.Type, session.Lease.Server);
+        if (type == FrontendCode.Terminate)
+            return RelayResult.Terminated;
+        if (_discardMode != DiscardMode.None)
+            return DiscardMessage(type);
+
+        _isForwarding = server is not null;
+        if (type is FrontendCode.CopyData or FrontendCode.Flush)
+            return RelayResult.Accepted;
+
+        var request = type switch
         {
-            case FrontendCode.Query when rejectsQueries:
-                return Reject("PQexec disallowed");
-            case FrontendCode.Query:
-                request = Request.Query;
-                break;
-            case FrontendCode.Parse:
-                request = Request.Parse;
-                break;
-            case FrontendCode.Bind:
-                request = Request.Bind;
-                break;
-            case FrontendCode.Describe:
-                request = Request.Describe;
-                break;
-            case FrontendCode.Execute:
-                request = Request.Execute;
-                break;
-            case FrontendCode.Close:
-                request = Request.Close;
-                break;
-            case FrontendCode.Sync:
-                request = Request.Sync;
-                break;
-            case FrontendCode.FunctionCall:
-                request = Request.FunctionCall;
-                break;
-            case FrontendCode.CopyDone or FrontendCode.CopyFail:
-                request = Request.CopyEnd;
-                break;
-            case FrontendCode.CopyData or FrontendCode.Flush:
-                _isForwarding = server is not null;
-                return RelayResult.NeedInput;
-            case FrontendCode.Terminate:
-                return RelayResult.Terminated;
-            default:
-                return Reject($"invalid frontend message type {type}");
-        }
+            FrontendCode.Query => Request.Query,
+            FrontendCode.Parse => Request.Parse,
+            FrontendCode.Bind => Request.Bind,
+            FrontendCode.Describe => Request.Describe,
+            FrontendCode.Execute => Request.Execute,
+            FrontendCode.Close => Request.Close,
+            FrontendCode.Sync => Request.Sync,
+            FrontendCode.FunctionCall => Request.FunctionCall,
+            FrontendCode.CopyDone or FrontendCode.CopyFail => Request.CopyEnd,
+            _ => Request.None,
+        };
+        if (request == Request.None)
+            return Reject($"invalid frontend message type {_scanner.Type}");
+        if (request == Request.Query && rejectsQueries)
+            return Reject("PQexec disallowed");
 
         if (server is null)
         {
             // The client still sends data for a COPY that has failed. PostgreSQL ignores it too. Behind a Sync that
             // waits, the request that a client wants to cancel would not be found; one with a body is an error.
             var needsNoServer = request == Request.CopyEnd || (request == Request.Sync && _scanner.BodyLength == 0);
-            return needsNoServer ? DiscardMessage((FrontendCode)type) : RelayResult.NeedServer;
+            return needsNoServer ? DiscardMessage(type) : RelayResult.NeedServer;
         }
 
-        planner?.OnForward(request, body, _scanner.BodyLength, isTracked: statements is not null);
-        var analysis =
-            request == Request.Query && !body.IsEmpty && planner is not null ? planner.AnalyzeNext(body) : default;
-        // A query that is too long to be read may deallocate statements without a command tag.
-        if (request == Request.Query && _scanner.BodyLength > RequestPlanner.MaxAnalyzedLength)
-            server.Statements.Invalidate();
-        if (!analysis.IsPlain && (request == Request.Query || statements is null))
-            ExclusiveDatabaseCommand.Inspect(server, request, body);
-        RecordRequest(request, analysis, server, statements);
-        return RelayResult.NeedInput;
+        if (request == Request.Query)
+            RecordQuery(session, server, body, analysis);
+        else
+            RecordMessage(session, server, request, body, analysis);
+        return RelayResult.Accepted;
     }
 
-    /// <summary>Records the server's reply for the request, and its possible effect on prepared statements.</summary>
-    private static void RecordRequest(
-        Request request,
-        in SqlAnalysis analysis,
+    private void RecordQuery(
+        ClientSession session,
         ServerConnection server,
-        StatementRelay? statements
+        ReadOnlySpan<byte> body,
+        in SqlAnalysis analysis
     )
     {
-        var deallocatesAll = false;
-        if (statements is not null && request is Request.Query or Request.Execute && !server.Replies.IsIgnoringRequests)
+        if (body.IsEmpty && _scanner.BodyLength is > 0 and <= MaxAnalyzedLength)
         {
-            if (request == Request.Query)
-            {
-                deallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
-                statements.OnQuery(analysis);
-            }
-            else if (statements!.BoundDeallocateTarget is { } clientStatement)
-            {
-                server.Replies.OnSent(
-                    new PendingRequest
-                    {
-                        Request = request,
-                        MayDeallocate = true,
-                        IsDeallocation = true,
-                        ClientStatement = clientStatement,
-                        Statement = Statement.Duplicate,
-                    }
-                );
-                return;
-            }
-            else
-            {
-                deallocatesAll = statements.BoundDeallocatesAll;
-            }
+            _longQuery = new MessageBodyBuffer(_scanner.BodyLength);
+            StatementRecorder.EndUnnamedStatement(session, server);
+            server.Replies.OnSent(Request.Query);
+            return;
         }
 
-        if (deallocatesAll)
-            server.Replies.OnSent(new PendingRequest { Request = request, MayDeallocate = true });
-        else
-            server.Replies.OnSent(request);
+        // A query that is too long to be analyzed may deallocate statements without a command tag.
+        if (_scanner.BodyLength > MaxAnalyzedLength)
+            server.Statements.Invalidate();
+        StatementRecorder.OnQuerySent(session, server, analysis, body);
+    }
+
+    private static void RecordMessage(
+        ClientSession session,
+        ServerConnection server,
+        Request request,
+        ReadOnlySpan<byte> body,
+        in SqlAnalysis analysis
+    )
+    {
+        switch (request, session.TrackedStatements)
+        {
+            case (Request.FunctionCall, _) when !LargeObjects.IsLargeObjectCall(body):
+                session.StateTracker?.Record(SqlAnalysis.FunctionCall);
+                break;
+            case (Request.Parse, null):
+                StatementRecorder.OnUntrackedParse(session, server, body, analysis);
+                break;
+            case (Request.Bind, null):
+                StatementRecorder.OnUntrackedBind(session, server, body);
+                break;
+            case (Request.Execute, null):
+                session.StateTracker?.OnUntrackedExecute();
+                break;
+            case (Request.Execute, { } statements):
+                statements.HandleExecute(server, isUnnamedPortal: body is [0, ..]);
+                return;
+        }
+
+        server.Replies.OnSent(request);
     }
 
     private RelayResult Reject(string violation)

@@ -9,24 +9,27 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class Relay
 {
+    /// <summary>Passes the request that is being intercepted to its server. Later requests wait.</summary>
+    internal static RelayResult SendIntercepted(ClientSession session) => ToServer(session, isBegun: false, null);
+
     /// <summary>Passes the client's input to its server.</summary>
-    /// <param name="isIntercepted">Only one request is sent, and the server is quiet before it.</param>
-    internal static RelayResult ToServer(ClientSession session, bool isIntercepted)
+    /// <param name="isBegun">The first request has been planned, and takes this path.</param>
+    /// <param name="tryBegin">Plans each further request. False if it has to wait.</param>
+    internal static RelayResult ToServer(ClientSession session, bool isBegun, Func<ClientSession, bool>? tryBegin)
     {
         var server = session.Lease.Server!;
         var client = session.Connection;
-        // During SUSPEND, a message that has begun is still sent to its end.
-        if (server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages))
-            return RelayResult.NeedInput;
-        // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
-        if (session.Lease.BlocksNextRequest)
-            return RelayResult.NeedResponses;
+        if (GetObstacle(session, server) is { } obstacle)
+            return obstacle;
 
         var before = client.Input.Length;
         var wasBusy = server.Replies.IsBusy;
         var timer = session.Lease.StatementTimer;
         timer?.OnClientInput(client.Input, isServerIdle: !wasBusy);
-        var result = session.ToServer.Run(client, server, session.TrackedStatements, session.Planner, isIntercepted);
+        var result = session.ToServer.Run(session, isBegun);
+        while (result == RelayResult.NextRequest && tryBegin!(session))
+            result = session.ToServer.Run(session, isBegun: true);
+
         session.Counters.Received += before - client.Input.Length;
         timer?.OnBytesSent(before - client.Input.Length);
         if (session.Lease.PrependedSync is { } prepended && before != client.Input.Length)
@@ -38,25 +41,35 @@ internal static class Relay
             prepended.OnBytesSent(before - client.Input.Length);
         }
 
-        if (!isIntercepted && before != client.Input.Length)
+        if (!session.Lease.IsIntercepting && before != client.Input.Length)
             session.RecordingRetry?.StopRecording();
         server.Connection!.Flush();
         if (!wasBusy && server.Replies.IsBusy)
             session.Lease.OnQueryStarted();
-        switch (result)
-        {
-            case RelayResult.Terminated:
-                session.Finish("client close request");
-                return RelayResult.SessionEnded;
-            case RelayResult.BadLength:
-                session.Finish("invalid message length");
-                return RelayResult.SessionEnded;
-            case RelayResult.ClientViolation:
-                session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
-                return RelayResult.SessionEnded;
-            default:
-                return result;
-        }
+        return TryEndSession(session, result) ? RelayResult.SessionEnded : result;
+    }
+
+    /// <summary>The reason why the server cannot receive anything now; null if it can.</summary>
+    internal static RelayResult? GetObstacle(ClientSession session, ServerConnection server) =>
+        // During SUSPEND, a message that has begun is still sent to its end.
+        server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
+            ? RelayResult.Blocked
+        // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
+        : session.Lease.BlocksNextRequest ? RelayResult.NeedResponses
+        : null;
+
+    /// <summary>Ends the session if the client has sent Terminate, or broken the protocol.</summary>
+    internal static bool TryEndSession(ClientSession session, RelayResult result)
+    {
+        if (result == RelayResult.Terminated)
+            session.Finish("client close request");
+        else if (result == RelayResult.BadLength)
+            session.Finish("invalid message length");
+        else if (result == RelayResult.ClientViolation)
+            session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
+        else
+            return false;
+        return true;
     }
 
     /// <summary>
@@ -64,7 +77,7 @@ internal static class Relay
     /// primary.
     /// </summary>
     /// <inheritdoc cref="ServerRelay.Run"/>
-    internal static RelayResult ToClient(ClientSession session, bool isIntercepted)
+    internal static RelayResult ToClient(ClientSession session)
     {
         var client = session.Connection;
         var relay = session.ToClient;
@@ -74,9 +87,10 @@ internal static class Relay
             || (session.Host.IsSuspended && relay.CanInsertMessage)
             || session.Lease.PrependedSync is { IsSent: true }
         )
-            return RelayResult.NeedInput;
+            return RelayResult.Blocked;
         var lease = session.Lease;
-        var server = lease.Server!;
+        var (server, isIntercepted) = (lease.Server!, lease.IsIntercepting);
+        session.InvalidateRequest();
         if (session.ReadRouter is { IsRelaying: true } router && router.InspectResponse(server) is { } routerResult)
             return routerResult;
         var result = RelayResult.InSync;

@@ -3,8 +3,14 @@ namespace Dcp.Server.Session;
 /// <summary>The reason why a relay stopped.</summary>
 internal enum RelayResult : byte
 {
-    /// <summary>All input was handled.</summary>
+    /// <summary>One message was handled, and the relay continues. Only used within the relays.</summary>
+    Accepted,
+
+    /// <summary>All input was handled, or its rest is incomplete.</summary>
     NeedInput,
+
+    /// <summary>The other side accepts no data now, or dcp is suspended.</summary>
+    Blocked,
 
     /// <summary>The input begins with a request, and the client has no server.</summary>
     NeedServer,
@@ -12,11 +18,8 @@ internal enum RelayResult : byte
     /// <summary>The input begins with a message whose meaning depends on responses that have not arrived yet.</summary>
     NeedResponses,
 
-    /// <summary>
-    /// The input begins with a request that needs a quiet server for itself: an <see
-    /// cref="Session.InterceptedRequest"/>.
-    /// </summary>
-    Intercept,
+    /// <summary>The input begins with a request that has not been sent, and the client has a server.</summary>
+    NextRequest,
 
     /// <summary>The intercepted request is answered, but the client has not been told of its end.</summary>
     ResponseComplete,

@@ -112,10 +112,10 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         _statements = statements;
         _isIntercepted = isIntercepted;
         RelayCursor cursor = new(server.Connection!.Input, client);
-        var result = RelayResult.NeedInput;
+        var result = RelayResult.Accepted;
         if (server.Replies.HasSyntheticReply)
             WriteSyntheticReplies(server, client, ref cursor);
-        while (result == RelayResult.NeedInput && (cursor.HasMore || IsInEmptyMessage))
+        while (result == RelayResult.Accepted && (cursor.HasMore || IsInEmptyMessage))
         {
             var rest = cursor.Remaining;
             if (_scanner.TryReadComplete(rest, out var total))
@@ -145,7 +145,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
         cursor.Flush();
         server.Connection.Consume(cursor.Position);
-        return result;
+        return result == RelayResult.Accepted ? RelayResult.NeedInput : result;
     }
 
     /// <summary>Handles notifications of a server that is in sync. False if one is incomplete.</summary>
@@ -188,7 +188,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                 return RelayResult.ServerViolation;
             case ScanResult.NeedHeader:
                 cursor.Drop(consumed);
-                return RelayResult.NeedInput;
+                return RelayResult.Accepted;
             case ScanResult.Header:
                 cursor.Drop(consumed);
                 var code = (BackendCode)_scanner.Type;
@@ -197,7 +197,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                     && (_assembler ??= new MessageAssembler(MaxBufferedLength)).Begin(_scanner.BodyLength)
                         == AssembleResult.NeedMore;
                 if (_isBuffering)
-                    return RelayResult.NeedInput;
+                    return RelayResult.Accepted;
                 var next = HandleMessage(server, code, default);
                 if (next == RelayResult.ServerViolation)
                     return next;
@@ -215,7 +215,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                 else
                     cursor.Forward(consumed);
                 if (!_isBuffering)
-                    return RelayResult.NeedInput;
+                    return RelayResult.Accepted;
                 return BufferPart(server, client, part);
         }
     }
@@ -224,7 +224,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     {
         var header = _scanner.Header;
         if (_assembler!.Add(part, out var body) != AssembleResult.Message)
-            return RelayResult.NeedInput;
+            return RelayResult.Accepted;
         _isBuffering = false;
         var step = HandleMessage(server, (BackendCode)_scanner.Type, body);
         if (_shouldForward)
@@ -267,10 +267,10 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                 return HandleReadyForQuery(server, body);
             case BackendCode.ParameterStatus:
                 HandleParameterStatus(server, body);
-                return RelayResult.NeedInput;
+                return RelayResult.Accepted;
             case BackendCode.NotificationResponse when !body.IsEmpty:
                 _shouldForward = false;
-                return RelayResult.NeedInput;
+                return RelayResult.Accepted;
             case BackendCode.CommandComplete when body.Length is > 0 and <= CommandTag.MaxLength:
                 HandleCommandComplete(server, body);
                 goto default;
@@ -310,7 +310,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             !server.Replies.WasInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
         if (server.Replies.HasRewrittenReply && _shouldForward && server.Replies.FirstRewriter is { } rewriter)
             _shouldForward = !rewriter.ShouldHide(code, body);
-        return RelayResult.NeedInput;
+        return RelayResult.Accepted;
     }
 
     private void HandleCommandComplete(ServerConnection server, ReadOnlySpan<byte> tag)
@@ -444,7 +444,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         }
 
         if (!isLast)
-            return RelayResult.NeedInput;
+            return RelayResult.Accepted;
         if (_isIntercepted)
             return RelayResult.ResponseComplete;
         return isIdle ? RelayResult.InSync : RelayResult.InTransaction;

@@ -76,7 +76,7 @@ internal static partial class ClientLoop
             return next;
         }
 
-        if (!router.IsOnStandby || !router.MustLeaveQueue())
+        if (!router.IsOnStandby || !router.TryLeaveStandbyQueue())
             return null;
         BecomeIdle(session);
         return NextAction.Continue;
@@ -89,7 +89,7 @@ internal static partial class ClientLoop
     private static bool TryRejectOverdue(ClientSession session)
     {
         session.Waiter.IsOverdue = false;
-        if (PendingInput.CountRequests(session) != 1 || !TryLeaveQueue(session))
+        if (session.PeekRequest().CountPipelined() != 1 || !TryLeaveQueue(session))
             return false;
         AbandonmentTracker.RecordRejected(session);
         session.Host.Log.ClientError(session.LogName, s_queueTimeoutError.Message);

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -17,6 +18,7 @@ internal static partial class ClientLoop
         Wait,
         SyncSession,
         Intercept,
+        JoinRequest,
         CaptureState,
         Migrate,
         Transfer,
@@ -95,7 +97,11 @@ internal static partial class ClientLoop
                     NextAction.SyncSession => await SessionSync.RunAsync(session)
                         ? NextAction.Continue
                         : NextAction.End,
-                    NextAction.Intercept => GetNextAction(session, await InterceptedRequest.RunAsync(session)),
+                    NextAction.Intercept => GetNextAction(
+                        session,
+                        await InterceptedRequest.RunAsync(session, session.Lease.PlannedSteps)
+                    ),
+                    NextAction.JoinRequest => GetNextAction(session, await InterceptedRequest.JoinAsync(session)),
                     NextAction.CaptureState => await CaptureStateAsync(session) ? NextAction.Continue : NextAction.End,
                     NextAction.Migrate => await SessionMigration.ExportAsync(session)
                         ? NextAction.Continue
@@ -141,33 +147,26 @@ internal static partial class ClientLoop
     {
         if (session.Host.IsSuspended || session.HasNoInput)
             return session.TryFinish() ? NextAction.End : NextAction.Wait;
-        if (LocalResponder.TryRespond(session))
+
+        if (session.PeekRequest() is { IsSimple: true } request)
         {
+            if (!request.Analysis.HasAny(SqlTraits.LocallyAnswerable) || !LocalResponder.TryRespond(session, request))
+                return AcquireServer(session);
+
             BecomeIdle(session);
             return session.TryFinish() ? NextAction.End : NextAction.Continue;
         }
 
-        if (FastPath.HasCompleteRequest(session))
-            return AcquireServer(session);
-        switch (session.ToServer.Run(session.Connection, null, session.TrackedStatements, session.Planner))
+        switch (session.ToServer.Run(session))
         {
-            case RelayResult.NeedInput:
-                return session.TryFinish() ? NextAction.End : NextAction.Wait;
             case RelayResult.NeedServer:
                 return AcquireServer(session);
-            case RelayResult.Terminated:
-                session.Finish("client close request");
-                return NextAction.End;
             case RelayResult.Rejected:
                 BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
                 session.Connection.Flush();
                 return NextAction.Continue;
-            case RelayResult.BadLength:
-                session.Finish("invalid message length");
-                return NextAction.End;
-            default:
-                session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
-                return NextAction.End;
+            case var result:
+                return Relay.TryEndSession(session, result) || session.TryFinish() ? NextAction.End : NextAction.Wait;
         }
     }
 
@@ -211,7 +210,7 @@ internal static partial class ClientLoop
         var waited = session.Reactor.Now - session.Waiter.WaitingSince;
         counters.WaitTime += waited;
         counters.Latencies.Record(LatencyKind.Wait, waited);
-        if (session.Migration is not null || !SessionSync.IsSynced(session, server))
+        if (session.Migration is not null || !SessionSync.TryShareState(session, server))
         {
             if (!PrependedSync.CanHandle(session, server))
                 return NextAction.SyncSession;
@@ -224,7 +223,7 @@ internal static partial class ClientLoop
         return NextAction.Continue;
     }
 
-    /// <summary>Runs one step for a client with a server: passes on data both ways.</summary>
+    /// <summary>Runs one step for a client with a server.</summary>
     private static NextAction StepActive(ClientSession session)
     {
         var server = session.Lease.Server!;
@@ -255,25 +254,83 @@ internal static partial class ClientLoop
 
         if (server.CloseReason is not null && SessionMigration.IsDue(session, server) && IsBetweenMessages(session))
             return NextAction.Migrate;
-        if (FastPath.Run(session, server) is { } fastResult)
-            return GetNextAction(session, fastResult);
-        var requestResult = session.HasNoInput ? RelayResult.NeedInput : Relay.ToServer(session, isIntercepted: false);
+
+        if (session.Lease.Path == RequestPath.Fast)
+        {
+            session.Lease.Path = RequestPath.Relay;
+            if (FastPath.TryForwardResponse(session, server))
+                return GetNextAction(session, server.Replies.IsInSync ? RelayResult.InSync : RelayResult.InTransaction);
+        }
+
+        if (
+            session.HasNoInput
+            || !server.CanRunQuery
+            || Relay.GetObstacle(session, server) is not null
+            || session.PeekRequest() is not { Shape: not RequestShape.None } request
+        )
+            return StepRelay(session, server, isBegun: false);
+
+        var plan = Begin(session, server, request);
+        switch (plan.Path)
+        {
+            case RequestPath.Fast:
+                FastPath.Send(session, server, request);
+                session.Lease.Path = RequestPath.Fast;
+                return session.TryFinish() ? NextAction.End : NextAction.Wait;
+            case RequestPath.Intercept:
+                session.Lease.PlannedSteps = plan.Steps;
+                return NextAction.Intercept;
+            default:
+                session.Lease.PrependedSync?.Send(server, request);
+                return StepRelay(session, server, isBegun: true);
+        }
+    }
+
+    /// <summary>Plans a request. Unless it is intercepted, it has to be sent now.</summary>
+    private static RequestPlan Begin(ClientSession session, ServerConnection server, ClientRequest request)
+    {
+        session.ReadRouter?.Observe(server, request);
+        var plan = RequestPlanner.Plan(session, server, request);
+        if (plan.Path == RequestPath.Intercept)
+            return plan;
+
+        PreparedStatementsView.OnRequest(session, request.Analysis);
+        if (plan.Steps == RequestSteps.CopyRead)
+            session.ReadRouter!.CopyRead(server, request);
+        return plan;
+    }
+
+    /// <summary>Plans a request in a pipeline. False if it has to wait until its server has answered the others.</summary>
+    private static bool TryBeginPipelined(ClientSession session)
+    {
+        var (server, request) = (session.Lease.Server!, session.PeekRequest());
+        if (Begin(session, server, request).Path == RequestPath.Intercept)
+            return false;
+
+        session.Lease.PrependedSync?.Send(server, request);
+        return true;
+    }
+
+    /// <summary>Passes on data both ways, message by message.</summary>
+    /// <param name="isBegun">The next request has been planned.</param>
+    private static NextAction StepRelay(ClientSession session, ServerConnection server, bool isBegun)
+    {
+        var requestResult = session.HasNoInput
+            ? RelayResult.NeedInput
+            : Relay.ToServer(session, isBegun, TryBeginPipelined);
         if (requestResult == RelayResult.SessionEnded)
             return NextAction.End;
-        if (
-            (requestResult == RelayResult.Intercept && server.CanRunQuery)
-            || InterceptedRequest.MustJoin(session, server)
-        )
-            return NextAction.Intercept;
+        if (InterceptedRequest.MustJoin(session, server))
+            return NextAction.JoinRequest;
+        if (requestResult == RelayResult.NextRequest && server.CanRunQuery)
+            return NextAction.Continue;
         if (NeedsCapture(session) && server.IsUsable && IsBetweenMessages(session))
             return NextAction.CaptureState;
         var pendingCount = server.Replies.Count;
-        var responseResult = HasResponse(session, server)
-            ? Relay.ToClient(session, isIntercepted: false)
-            : RelayResult.NeedInput;
+        var responseResult = HasResponse(session, server) ? Relay.ToClient(session) : RelayResult.NeedInput;
         var next = GetNextAction(session, responseResult);
         // Each response may let a waiting message continue.
-        var isBlocked = requestResult is RelayResult.NeedResponses or RelayResult.Intercept;
+        var isBlocked = requestResult is RelayResult.NeedResponses or RelayResult.NextRequest;
         return
             next == NextAction.Wait
             && isBlocked
@@ -312,7 +369,7 @@ internal static partial class ClientLoop
             case RelayResult.InTransaction:
                 session.BeginActivity(Activity.InTransaction);
                 return NextAction.Continue;
-            case RelayResult.NeedServer or RelayResult.Intercept:
+            case RelayResult.NeedServer or RelayResult.NextRequest:
                 return NextAction.Continue;
             default:
                 return session.TryFinish() ? NextAction.End : NextAction.Wait;

@@ -20,7 +20,8 @@ internal static class DriverPing
 
     /// <summary>The client's whole input is a statement of nothing but comments and semicolons.</summary>
     internal static bool IsPending(ClientSession session) =>
-        session.Connection.Input.Length <= MaxLength && IsEmpty(GetSql(session));
+        session.PeekRequest() is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength } request
+        && IsEmpty(GetSql(request));
 
     /// <summary>Withdraws a client from the queue and answers its test. False if it has to keep waiting.</summary>
     internal static bool TryRespond(ClientSession session)
@@ -42,39 +43,26 @@ internal static class DriverPing
 
         session.Retry?.End();
         session.ReadRouter?.CancelRequest();
-        Respond(session);
+        var (request, before) = (session.PeekRequest(), session.Connection.UnsentBytes);
+        LocalResponder.Acknowledge(session, request, returnsRows: false);
+        BackendMessages.WriteEmptyQueryResponse(session.Connection);
+        LocalResponder.Complete(session, request, before);
         return true;
     }
 
-    /// <summary>
-    /// The text of the only request in the input, with its terminator; empty if the database might refuse the request.
-    /// </summary>
-    private static ReadOnlySpan<byte> GetSql(ClientSession session)
+    /// <summary>The request's text with its terminator; empty if the database might reject the request.</summary>
+    private static ReadOnlySpan<byte> GetSql(ClientRequest request)
     {
-        var input = session.Connection.Input;
-        if (!session.ToServer.IsBetweenMessages)
-            return default;
+        if (request.Shape == RequestShape.Query)
+            return request.Body;
 
-        var rest = input;
-        if (
-            SingleStatementBatch.ReadBody(ref rest, FrontendCode.Query, session.ToServer.MaxQueryLength)
-            is [_, ..] query
-        )
-            return rest.IsEmpty ? query : default;
-
-        if (
-            !SingleStatementBatch.TryRead(input, session.ToServer.MaxLength, out var request)
-            || request.Length != input.Length
-            // No parameters, and at most one format for the results.
-            || request.BindBody[(request.Name.Length + 2)..]
-                is not ([0, 0, 0, 0, 0, 0] or [0, 0, 0, 0, 0, 1, 0, 0 or 1])
-        )
-            return default;
-
-        var parse = request.Name.IsEmpty
-            ? request.ParseBody
-            : session.ActiveStatements?.ClientStatements.Find(request.Name)?.Statement.Body;
-        return parse is [.. var text, 0, 0] ? text : default;
+        // No parameters, and at most one format for the results.
+        var isValid =
+            (request.Type == FrontendCode.Parse || !request.StatementName.IsEmpty)
+            && request.BindBody[(request.StatementName.Length + 2)..]
+                is [0, 0, 0, 0, 0, 0]
+                    or [0, 0, 0, 0, 0, 1, 0, 0 or 1];
+        return isValid && request.Sql is [.. var text, 0, 0] ? text : default;
     }
 
     private static bool IsEmpty(ReadOnlySpan<byte> text)
@@ -99,38 +87,5 @@ internal static class DriverPing
         }
 
         return false;
-    }
-
-    private static void Respond(ClientSession session)
-    {
-        var client = session.Connection;
-        var input = client.Input;
-        var before = client.UnsentBytes;
-        if (SingleStatementBatch.TryRead(input, session.ToServer.MaxLength, out var request))
-        {
-            if (!request.ParseBody.IsEmpty)
-            {
-                session.TrackedStatements?.CacheUnnamedAnalysis(session.Planner.Analyze(request.ParseBody));
-                session.TrackedStatements?.ClientStatements.SetUnnamed(request.ParseBody);
-                BackendMessages.WriteParseComplete(client);
-            }
-
-            BackendMessages.WriteBindComplete(client);
-            if (request.HasDescribe)
-                BackendMessages.WriteNoData(client);
-        }
-        else
-        {
-            session.ActiveStatements?.ClientStatements.ClearUnnamed();
-        }
-
-        BackendMessages.WriteEmptyQueryResponse(client);
-        BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
-        var counters = session.Counters;
-        counters.LocalResponses++;
-        counters.Received += input.Length;
-        counters.Sent += client.UnsentBytes - before;
-        client.Consume(input.Length);
-        client.Flush();
     }
 }

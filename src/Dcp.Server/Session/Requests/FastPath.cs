@@ -7,9 +7,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The fast path, which most requests take: one statement that needs no feature of dcp, as a query or as
-/// <see cref="SingleStatementBatch"/>, and a response that arrives whole. Both are passed on in one piece. If anything
-/// is different, nothing has happened here, and <see cref="Relay"/> does the work, message by message.
+/// The path that most requests take: one statement that needs no feature of dcp, and a response that arrives whole. Both
+/// are forwarded in one piece. <see cref="Relay"/> handles any other response, message by message.
 /// </summary>
 internal static class FastPath
 {
@@ -24,73 +23,43 @@ internal static class FastPath
         | StateEffects.ReleasesState
         | StateEffects.ChangesScope;
 
-    /// <summary>The client's input begins with a whole request. It needs a server, whatever it says.</summary>
-    internal static bool HasCompleteRequest(ClientSession session)
+    /// <summary>This path can send a request that needs no feature.</summary>
+    internal static bool CanSend(ClientSession session, ServerConnection server, ClientRequest request)
     {
-        var input = session.Connection.Input;
-        return session.ToServer.IsBetweenMessages
-            && (
-                !SingleStatementBatch.ReadBody(ref input, FrontendCode.Query, session.ToServer.MaxQueryLength).IsEmpty
-                || SingleStatementBatch.TryRead(input, session.ToServer.MaxLength, out _)
-            );
-    }
-
-    /// <summary>The analysis of that request; none if the input begins with anything else.</summary>
-    internal static SqlAnalysis AnalyzeNext(ClientSession session)
-    {
-        var input = session.Connection.Input;
-        if (!session.ToServer.IsBetweenMessages)
-            return default;
-
-        if (!SingleStatementBatch.TryRead(input, session.ToServer.MaxLength, out var request))
-            return
-                SingleStatementBatch.ReadBody(ref input, FrontendCode.Query, session.ToServer.MaxQueryLength)
-                    is { IsEmpty: false } sql
-                ? session.Planner.Analyze(sql)
-                : default;
-
-        return request.ParseBody.IsEmpty
-            ? session.Statements?.GetAnalysis(request.Name) ?? default
-            : session.Planner.Analyze(request.ParseBody);
-    }
-
-    /// <summary>
-    /// Sends the client's request to its server, or passes on the response. Returns the server's state then; null if
-    /// there is anything else to do.
-    /// </summary>
-    internal static RelayResult? Run(ClientSession session, ServerConnection server)
-    {
-        if (!session.Lease.IsOnFastPath)
-            return TrySend(session, server) ? RelayResult.NeedInput : null;
-
-        session.Lease.IsOnFastPath = false;
-        if (!TryForwardResponse(session, server))
-            return null;
-
-        return server.Replies.Status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;
-    }
-
-    /// <summary>Sends the request if it is all of the input, and no feature waits for it.</summary>
-    private static bool TrySend(ClientSession session, ServerConnection server)
-    {
-        var input = session.Connection.Input;
-        var lease = session.Lease;
         if (
-            input.IsEmpty
-            || !session.ToServer.IsBetweenMessages
-            || !server.CanRunQuery
-            || session.Host.IsSuspended
-            || lease.StatementTimer is not null
-            || session.NeedsRequestInspection
+            !request.IsSimple
+            || !request.IsOnlyInput
+            || server.Replies.IsBusy
+            || session.Lease.StatementTimer is not null
         )
             return false;
-
-        var isSent =
-            input[0] == (byte)FrontendCode.Query
-                ? TrySendQuery(session, server, input, out var analysis)
-                : TrySendBatch(session, server, input, out analysis);
-        if (!isSent)
+        if (!request.Analysis.IsPlain && !HasOnlyDeferredEffects(session, request.Analysis))
             return false;
+        if (request.Shape == RequestShape.Query)
+            return true;
+
+        // With read routing, the relay may reject a Parse.
+        return session is { ReadRouter: null, TrackedStatements: { } statements }
+            && (request.Type == FrontendCode.Parse || statements.CanBindDirectly(server, request.StatementName));
+    }
+
+    /// <summary>Sends the request to the server.</summary>
+    internal static void Send(ClientSession session, ServerConnection server, ClientRequest request)
+    {
+        var (lease, length) = (session.Lease, request.Length);
+        ref readonly var analysis = ref request.Analysis;
+        session.RecordingRetry?.StopRecording();
+        if (request.Shape == RequestShape.Query)
+        {
+            lease.PrependedSync?.Send(server, request);
+            StatementRecorder.OnQuerySent(session, server, analysis, request.Body);
+            server.Connection!.Write(request.Input);
+        }
+        else
+        {
+            lease.PrependedSync?.Send(server, request, CanShareTransaction(session, analysis));
+            SendStatement(session, server, request);
+        }
 
         if (
             (!analysis.IsPlain || analysis.Details is not null)
@@ -101,12 +70,10 @@ internal static class FastPath
             SessionStateCapture.SendProbeAfterRequest(session, server);
 
         server.Connection!.Flush();
-        session.Counters.Received += input.Length;
-        lease.PrependedSync?.OnBytesSent(input.Length);
-        session.Connection.Consume(input.Length);
+        session.Counters.Received += length;
+        lease.PrependedSync?.OnBytesSent(length);
+        session.ConsumeInput(length);
         lease.OnQueryStarted();
-        lease.IsOnFastPath = true;
-        return true;
     }
 
     /// <summary>No transaction is open after this request, and the probe for its state is known before.</summary>
@@ -119,102 +86,41 @@ internal static class FastPath
             ? !analysis.IsPlain
             : analysis.Steps is [{ Kind: StepKind.End }] && tracker.PendingSettings is not { HasDirectChanges: true };
 
-    private static bool TrySendQuery(
-        ClientSession session,
-        ServerConnection server,
-        ReadOnlySpan<byte> input,
-        out SqlAnalysis analysis
-    )
+    private static void SendStatement(ClientSession session, ServerConnection server, ClientRequest request)
     {
-        analysis = default;
-        var rest = input;
-        var sql = SingleStatementBatch.ReadBody(ref rest, FrontendCode.Query, session.ToServer.MaxQueryLength);
-        if (
-            sql.IsEmpty
-            || !rest.IsEmpty
-            || !IsEligible(session, server, analysis = session.Planner.Analyze(sql), input)
-        )
-            return false;
-
-        session.Lease.PrependedSync?.Send(server);
-        session.StateTracker?.Record(analysis);
-
-        // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.
-        var hasNoEffect = analysis.IsPlain && (analysis.Details is null || !analysis.HasAny(SqlTraits.Dml));
-        (hasNoEffect ? session.ActiveStatements : session.TrackedStatements)?.OnQuery(analysis);
-        server.Replies.OnSent(Request.Query);
-        server.Connection!.Write(input);
-        return true;
-    }
-
-    private static bool TrySendBatch(
-        ClientSession session,
-        ServerConnection server,
-        ReadOnlySpan<byte> input,
-        out SqlAnalysis analysis
-    )
-    {
-        analysis = default;
-        if (
-            session.TrackedStatements is not { } statements
-            || !SingleStatementBatch.TryRead(input, session.ToServer.MaxLength, out var request)
-            || request.Length != input.Length
-            || session.ReadRouter is not null
-        )
-            return false;
-
-        if (!request.ParseBody.IsEmpty)
-            analysis = session.Planner.Analyze(request.ParseBody);
-        else if (
-            !request.Name.IsEmpty
-            && statements.ClientStatements.Find(request.Name) is { } clientStatement
-            && statements.CanBindDirectly(server, clientStatement)
-        )
-            analysis = session.Planner.GetAnalysis(clientStatement);
-
-        if (!IsEligible(session, server, analysis, input))
-            return false;
-
-        session.Lease.PrependedSync?.Send(server, CanShareTransaction(session, analysis));
-        var output = server.Connection!;
+        var (statements, output) = (session.Statements!, server.Connection!);
+        ref readonly var analysis = ref request.Analysis;
+        var bind = request.BindBody;
 
         // One of dcp's probes may go before the Sync.
-        var messages = analysis.IsPlain ? input : input[..^MessageScanner.HeaderSize];
-        if (!request.ParseBody.IsEmpty)
+        var messages = analysis.IsPlain ? request.Input : request.Input[..^MessageScanner.HeaderSize];
+        if (request.Type == FrontendCode.Parse)
         {
-            statements.HandleUnnamedParse(server, request.ParseBody, isComplete: true, analysis);
-            statements.HandleBindOrDescribe(server, Request.Bind, default, request.BindBody);
+            statements.HandleUnnamedParse(server, request.Body[1..], isComplete: true, analysis);
+            statements.HandleBindOrDescribe(server, Request.Bind, default, bind);
             output.Write(messages);
         }
         else
         {
-            var name = statements.HandleBindOrDescribe(server, Request.Bind, request.Name, request.BindBody);
-            FrontendMessages.WriteBind(output, ""u8, name, request.BindBody[(request.Name.Length + 2)..]);
-            output.Write(messages[(MessageScanner.HeaderSize + request.BindBody.Length)..]);
+            var clientName = request.StatementName;
+            var name = statements.HandleBindOrDescribe(server, Request.Bind, clientName, bind);
+            FrontendMessages.WriteBind(output, ""u8, name, bind[(clientName.Length + 2)..]);
+            output.Write(messages[(MessageScanner.HeaderSize + bind.Length)..]);
         }
 
         if (request.HasDescribe)
             server.Replies.OnSent(Request.Describe);
 
-        server.Replies.OnSent(Request.Execute);
-        session.StateTracker?.OnExecute(isUnnamed: true);
+        statements.HandleExecute(server, isUnnamedPortal: true);
         if (!analysis.IsPlain)
         {
-            if (
-                session.StateTracker is { NeedsCapture: true }
-                && IsSelect(
-                    request.ParseBody.IsEmpty
-                        ? statements.ClientStatements.Find(request.Name)!.Statement.Body
-                        : request.ParseBody
-                )
-            )
+            if (session.StateTracker is { NeedsCapture: true } && IsSelect(request.Sql))
                 SessionStateCapture.SendProbeBeforeSync(session, server, analysis);
 
             FrontendMessages.WriteSync(output);
         }
 
         server.Replies.OnSent(Request.Sync);
-        return true;
     }
 
     /// <summary>Unlike WITH, a SELECT cannot contain a statement that writes.</summary>
@@ -230,31 +136,14 @@ internal static class FastPath
         && (analysis.AllEffects & ~(StateEffects.Settings | StateEffects.ChangesScope)) == 0
         && session.StateTracker is { Mode: SessionStateMode.Follow, IsPinned: false };
 
-    /// <summary>No feature has to see a request with this analysis before it is sent.</summary>
-    private static bool IsEligible(
-        ClientSession session,
-        ServerConnection server,
-        in SqlAnalysis analysis,
-        ReadOnlySpan<byte> input
-    )
-    {
-        if (session.ReadRouter is { } router)
-            return analysis.IsPlain
-                && !analysis.HasAny(SqlTraits.UsesAdvisoryLock)
-                && !router.BeginRequest(server, input, isPlain: true, isAlone: true);
-
-        return analysis.IsPlain
-            || (
-                analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine)
-                && !analysis.HasAny(SqlTraits.SignalsBackend | SqlTraits.DeallocatesStatements)
-                && (analysis.AllEffects & ~DeferredEffects) == 0
-                && (session.StartupDefaults is null || !(analysis.MayReset || analysis.CodeMayReset))
-                && session.StateTracker is not { Mode: SessionStateMode.Refuse }
-            );
-    }
+    private static bool HasOnlyDeferredEffects(ClientSession session, in SqlAnalysis analysis) =>
+        analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine)
+        && !analysis.HasAny(SqlTraits.DeallocatesStatements)
+        && (analysis.AllEffects & ~DeferredEffects) == 0
+        && session is { ReadRouter: null, StateTracker: not { Mode: SessionStateMode.Refuse } };
 
     /// <summary>Passes on the response if it is complete, and contains nothing but rows and their number.</summary>
-    private static bool TryForwardResponse(ClientSession session, ServerConnection server)
+    internal static bool TryForwardResponse(ClientSession session, ServerConnection server)
     {
         if (server.AwaitsParameterStatus || session.Connection.IsCongested || session.Host.IsSuspended)
             return false;
@@ -315,9 +204,9 @@ internal static class FastPath
     private static List<string?[]> ParseRows(ReadOnlySpan<byte> response)
     {
         List<string?[]> rows = [];
-        while (RetryEligibility.TryReadMessage(response, out var type, out var body, out response))
+        for (MessageCursor messages = new(response); messages.TryReadResponse(out var type, out var body); )
         {
-            if ((BackendCode)type == BackendCode.DataRow && DataRowMessage.TryParse(body, out var row))
+            if (type == BackendCode.DataRow && DataRowMessage.TryParse(body, out var row))
                 rows.Add(row.ToStrings());
         }
 

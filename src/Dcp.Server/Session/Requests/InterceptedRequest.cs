@@ -16,69 +16,70 @@ namespace Dcp.Server.Session;
 /// </remarks>
 internal static class InterceptedRequest
 {
+    /// <summary>The steps in which dcp sends statements of its own, which need the client's settings too.</summary>
+    private const RequestSteps InternalQueries =
+        RequestSteps.RestoreDefaults
+        | RequestSteps.IsolateSequences
+        | RequestSteps.ShowStatements
+        | RequestSteps.RewritePids
+        | RequestSteps.Rewrite;
+
     /// <summary>
-    /// Runs the next request. InSync, InTransaction: the request is answered. NeedServer: the lease is over, and
-    /// the request waits for another server. Intercept: the request is still in the input, and the server is ready for
-    /// it. SessionEnded: the session has ended.
+    /// Runs the next request, or one of the steps before it. InSync, InTransaction: the request is answered. NeedServer,
+    /// NextRequest: it is still in the input, and has to be planned again.
     /// </summary>
-    internal static async Task<RelayResult> RunAsync(ClientSession session)
+    internal static async Task<RelayResult> RunAsync(ClientSession session, RequestSteps steps)
     {
         var lease = session.Lease;
         var server = lease.Server!;
-        var defaults = session.StartupDefaults;
-        if (MustJoin(session, server))
-            return await JoinAsync(session, server);
-
         if (
-            session.Planner.NeedsNewServer
+            Has(steps, RequestSteps.ReplaceServer)
             && SessionSync.TryAnotherServer(session, "temp_buffers cannot be changed", isTainted: true)
         )
             return RelayResult.NeedServer;
-
-        if (lease.PrependedSync is not null && NeedsInternalQueries(session, server))
-            return await SessionSync.RunAsync(session) ? RelayResult.Intercept : RelayResult.SessionEnded;
-
-        if (defaults?.CanRestoreNow(server) == true)
-            return await defaults.RestoreAsync(session) ? RelayResult.Intercept : RelayResult.SessionEnded;
-
-        if (session.ReadRouter is { } router)
-        {
-            if (router.NeedsGuard)
-                return await StandbyGuard.RunAsync(session, server, router);
-            if (router.MustLeavePrimary(server))
-                return await MovedTransaction.LeavePrimaryAsync(session, server);
-            if (WalPositionRequest.TryReplace(session, server))
-                return RelayResult.Intercept;
-        }
-
-        if (session.Planner.NeedsSequenceIsolation)
+        if (Has(steps, InternalQueries) && lease.PrependedSync is not null)
+            return ToResult(await SessionSync.RunAsync(session));
+        if (Has(steps, RequestSteps.RestoreDefaults))
+            return ToResult(await session.StartupDefaults!.RestoreAsync(session));
+        if (Has(steps, RequestSteps.GuardStandby))
+            return await StandbyGuard.RunAsync(session, server, session.ReadRouter!);
+        if (Has(steps, RequestSteps.LeavePrimary) && session.ReadRouter!.TryLeavePrimary(server))
+            return await MovedTransaction.LeavePrimaryAsync(session, server);
+        if (Has(steps, RequestSteps.ShowPosition) && WalPositionRequest.TryReplace(session, server))
+            return RelayResult.NextRequest;
+        if (Has(steps, RequestSteps.IsolateSequences))
             return await SequenceIsolation.PrepareForCurrvalAsync(session, server);
+        if (Has(steps, RequestSteps.ShowStatements))
+            return ToResult(await PreparedStatementsView.PrepareAsync(session, server));
 
-        if (session.Planner.NeedsStatementsView)
-            return await PreparedStatementsView.PrepareAsync(session, server)
-                ? RelayResult.Intercept
-                : RelayResult.SessionEnded;
-
-        lease.IsIntercepting = true;
+        lease.Path = RequestPath.Intercept;
+        session.ReadRouter?.ClearRelayed();
+        PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
         RelayResult result;
         do
         {
-            var retry = session.EnsureRetry().TryBegin(server) ? session.Retry : null;
-            await using var pidRewriter = session.Planner.NeedsPidRewrite
+            var retry = session.EnsureRetry().TryBegin(server, session.PeekRequest()) ? session.Retry : null;
+            await using var pids = Has(steps, RequestSteps.RewritePids)
                 ? await BackendPidRewriter.BeginAsync(session)
                 : null;
             var before = session.Connection.Input.Length;
-            lease.PrependedSync?.Send(server);
-            session.ToServer.BeginIntercepted(isSent: QueryRewriter.TrySend(session, server));
+            lease.PrependedSync?.Send(server, session.PeekRequest());
+            session.ToServer.BeginIntercepted(
+                isSent: Has(steps, RequestSteps.Rewrite) && QueryRewriter.TrySend(session, server)
+            );
             retry?.OnBytesSent(before - session.Connection.Input.Length);
             result = await RelayAsync(session, server, retry);
-        } while (result == RelayResult.NeedInput);
+        } while (result == RelayResult.NextRequest);
 
         return await FinishAsync(session, server, result);
     }
 
+    private static bool Has(RequestSteps steps, RequestSteps any) => (steps & any) != 0;
+
+    private static RelayResult ToResult(bool isAlive) => isAlive ? RelayResult.NextRequest : RelayResult.SessionEnded;
+
     /// <summary>
-    /// The relay has sent a RESET that the beginning of its request did not show, so an exchange takes over the rest.
+    /// The relay has sent a RESET that the beginning of its request did not show, so its rest is intercepted.
     /// </summary>
     internal static bool MustJoin(ClientSession session, ServerConnection server) =>
         session.StartupDefaults is { HasPendingReset: true }
@@ -86,9 +87,10 @@ internal static class InterceptedRequest
         && session.Lease is { PipelinedProbe: null, InlineProbe: null, ParametersBeforeSync: null }
         && session.ReadRouter is not { IsRelaying: true };
 
-    private static async Task<RelayResult> JoinAsync(ClientSession session, ServerConnection server)
+    internal static async Task<RelayResult> JoinAsync(ClientSession session)
     {
-        session.Lease.IsIntercepting = true;
+        var server = session.Lease.Server!;
+        session.Lease.Path = RequestPath.Intercept;
         session.ToServer.BeginIntercepted(isSent: true);
         return await FinishAsync(session, server, await RelayAsync(session, server, retry: null));
     }
@@ -100,7 +102,7 @@ internal static class InterceptedRequest
         RelayResult result
     )
     {
-        session.Lease.IsIntercepting = false;
+        session.Lease.Path = RequestPath.Relay;
         session.StartupDefaults?.HasPendingReset = false;
         if (result != RelayResult.ResponseComplete)
             return result;
@@ -119,17 +121,6 @@ internal static class InterceptedRequest
         session.Connection.Flush();
         return end;
     }
-
-    /// <summary>
-    /// dcp sends statements of its own for the next request, which need the client's settings too.
-    /// </summary>
-    private static bool NeedsInternalQueries(ClientSession session, ServerConnection server) =>
-        session.Planner
-            is { NeedsSequenceIsolation: true }
-                or { NeedsStatementsView: true }
-                or { NeedsPidRewrite: true }
-        || session.StartupDefaults is { NeedsRestore: true }
-        || QueryRewriter.MayRewrite(session, server);
 
     /// <summary>
     /// Sets startup parameters again that a RESET has removed, and tells the client of changed parameters. If the lease
@@ -159,7 +150,7 @@ internal static class InterceptedRequest
     }
 
     /// <summary>
-    /// Relays one request up to its end, of which the client is not told yet. NeedInput: the request has failed, and is
+    /// Relays one request up to its end, of which the client is not told yet. NextRequest: the request has failed, and is
     /// back in the input.
     /// </summary>
     private static async Task<RelayResult> RelayAsync(
@@ -171,7 +162,7 @@ internal static class InterceptedRequest
         while (true)
         {
             var before = session.Connection.Input.Length;
-            if (Relay.ToServer(session, isIntercepted: true) == RelayResult.SessionEnded)
+            if (Relay.SendIntercepted(session) == RelayResult.SessionEnded)
                 return RelayResult.SessionEnded;
             retry?.OnBytesSent(before - session.Connection.Input.Length);
             // The reply to the liveness probe comes before those of the prepended sync.
@@ -210,7 +201,7 @@ internal static class InterceptedRequest
                 }
 
                 var pendingCount = server.Replies.Count;
-                var result = Relay.ToClient(session, isIntercepted: true);
+                var result = Relay.ToClient(session);
                 if (result is RelayResult.SessionEnded or RelayResult.ResponseComplete)
                     return result;
                 // Messages that waited for a response can now be sent.

@@ -73,8 +73,13 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal bool AwaitsNotification { get; set; }
 
-    /// <summary>The server runs one request, with steps of dcp's own around it.</summary>
-    internal bool IsIntercepting { get; set; }
+    /// <summary>The path of the request that the server runs. Only the relay handles several at once.</summary>
+    internal RequestPath Path { get; set; }
+
+    /// <summary>The steps of the request that is intercepted next.</summary>
+    internal RequestSteps PlannedSteps { get; set; }
+
+    internal bool IsIntercepting => Path == RequestPath.Intercept;
 
     /// <summary>The server has come from the pool, and has received nothing since.</summary>
     internal bool IsUnused { get; private set; }
@@ -83,11 +88,6 @@ internal sealed class Lease(ClientSession session)
     /// The server is unused and was idle before, so it may have ended unnoticed (idle_session_timeout, a restart).
     /// </summary>
     internal bool NeedsLivenessProbe => IsUnused && _wasIdle;
-
-    /// <summary>
-    /// The server has received a <see cref="FastPath"/> and nothing else, and its response was not read yet.
-    /// </summary>
-    internal bool IsOnFastPath { get; set; }
 
     /// <summary>
     /// The statements before the lease's first request, until they are answered; otherwise null.
@@ -189,10 +189,7 @@ internal sealed class Lease(ClientSession session)
         // data of a failed COPY.
         var isMidMessage = session.ToServer.IsMidMessage;
         if (isMidMessage)
-        {
             session.ToServer.DiscardRemainder();
-            session.Planner.Free();
-        }
 
         if (PipelinedProbe is not null)
             CancelPipelined(server);
@@ -323,7 +320,8 @@ internal sealed class Lease(ClientSession session)
         Sequences.EndLease(session);
         (ParametersBeforeSync, HasFailedSinceSync, InlineProbe, InlineProbeResult) = (null, false, null, null);
         Server = null;
-        AwaitsNotification = IsIntercepting = IsUnused = IsOnFastPath = _isQueryRunning = false;
+        AwaitsNotification = IsUnused = _isQueryRunning = false;
+        Path = RequestPath.Relay;
         session.ToClient.TakeEvents();
         server.LinkedClientId = 0;
         server.OnNotification = null;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -15,88 +14,85 @@ internal static class LocalResponder
 {
     private const int VoidTypeOid = 2278;
 
-    /// <summary>Answers the next request. False if it needs a server; nothing has happened then.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool TryRespond(ClientSession session)
+    /// <summary>False if the request needs a server after all; nothing has happened then.</summary>
+    /// <param name="request">A simple request that is <see cref="SqlTraits.LocallyAnswerable"/>.</param>
+    internal static bool TryRespond(ClientSession session, ClientRequest request)
     {
-        // The first letters of a text rule out nearly all requests. An unnamed Parse has one byte before its text.
-        var input = session.Connection.Input;
-        return input.Length > 6
-            && (
-                input[0] == (byte)FrontendCode.Bind
-                || QuickScan.MayBeLocallyAnswerable(input[(input[0] == (byte)FrontendCode.Query ? 5 : 6)..])
-            )
-            && session.ToServer.IsBetweenMessages
-            && TryRespondToRequest(session, input);
-    }
-
-    private static bool TryRespondToRequest(ClientSession session, ReadOnlySpan<byte> input)
-    {
-        var rest = input;
-        var sql = SingleStatementBatch.ReadBody(ref rest, FrontendCode.Query, session.ToServer.MaxQueryLength);
-        return sql.IsEmpty
-            ? SingleStatementBatch.TryRead(input, session.ToServer.MaxLength, out var request)
-                && TryRespondToBatch(session, request)
-            : TryRespondToQuery(session, sql, input.Length - rest.Length);
-    }
-
-    private static bool TryRespondToQuery(ClientSession session, ReadOnlySpan<byte> sql, int length)
-    {
-        var analysis = session.Planner.Analyze(sql);
-        if (sql.IndexOf((byte)0) != sql.Length - 1 || ComputeOverrides(session, analysis) is not { } result)
+        ref readonly var analysis = ref request.Analysis;
+        if (!IsValid(session, request, out var format) || ComputeOverrides(session, analysis) is not { } result)
             return false;
 
-        session.ActiveStatements?.ClientStatements.ClearUnnamed();
-        Respond(session, analysis, result, length, hasDescribe: true, format: 0);
+        var before = session.Connection.UnsentBytes;
+        Acknowledge(session, request, returnsRows: analysis.Steps is [{ Kind: StepKind.UnlockAll }, ..]);
+        RunSteps(session, analysis, hasDescribe: request.Shape == RequestShape.Query || request.HasDescribe, format);
+        ReportedParameters.SendChanges(session, ComputeReported(session, result));
+        session.Overrides = result;
+        session.RequestedAt = session.Reactor.Now;
+        Complete(session, request, before);
         return true;
     }
 
-    private static bool TryRespondToBatch(ClientSession session, in SingleStatementBatch request)
+    /// <summary>Writes the replies that precede the statement's result, and updates the unnamed statement.</summary>
+    internal static void Acknowledge(ClientSession session, ClientRequest request, bool returnsRows)
     {
-        if (session.TrackedStatements is not { } statements || (request.ParseBody.IsEmpty && request.Name.IsEmpty))
-            return false;
+        if (request.Shape == RequestShape.Query)
+        {
+            session.ActiveStatements?.ClearUnnamed();
+            return;
+        }
 
-        var analysis = request.ParseBody.IsEmpty
-            ? statements.GetAnalysis(request.Name)
-            : session.Planner.Analyze(request.ParseBody);
-        if (!analysis.HasAny(SqlTraits.LocallyAnswerable))
-            return false;
+        if (request.Type == FrontendCode.Parse)
+        {
+            session.TrackedStatements?.CacheUnnamedAnalysis(request.Analysis);
+            session.TrackedStatements?.ClientStatements.SetUnnamed(request.Sql);
+            BackendMessages.WriteParseComplete(session.Connection);
+        }
 
-        // The database refuses several statements, and parameters that the statement does not have.
+        BackendMessages.WriteBindComplete(session.Connection);
+        if (request.HasDescribe && !returnsRows)
+            BackendMessages.WriteNoData(session.Connection);
+    }
+
+    /// <summary>Ends the response, and consumes the request.</summary>
+    /// <param name="unsentBefore">The client's unsent bytes before the response.</param>
+    internal static void Complete(ClientSession session, ClientRequest request, long unsentBefore)
+    {
+        var (client, counters) = (session.Connection, session.Counters);
+        BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
+        counters.LocalResponses++;
+        counters.Received += request.Length;
+        counters.Sent += client.UnsentBytes - unsentBefore;
+        session.ConsumeInput(request.Length);
+        client.Flush();
+    }
+
+    /// <summary>The database would accept the request's messages.</summary>
+    /// <param name="format">The format of the result.</param>
+    private static bool IsValid(ClientSession session, ClientRequest request, out short format)
+    {
+        format = 0;
+        var sql = request.Sql;
+        if (request.Shape == RequestShape.Query)
+            return sql.IndexOf((byte)0) == sql.Length - 1;
+
+        // The database rejects several statements, and parameters that the statement does not have.
         var commandCount = 0;
-        foreach (var step in analysis.Steps)
+        foreach (var step in request.Analysis.Steps)
             commandCount += step.Tag is null ? 0 : 1;
 
-        var text = request.ParseBody.IsEmpty
-            ? statements.ClientStatements.Find(request.Name)!.Statement.Body
-            : request.ParseBody;
-        if (commandCount != 1 || text[Math.Max(0, text.IndexOf((byte)0))..] is not [0, 0, 0])
-            return false;
-
         if (
-            !BindMessage.TryParse(request.BindBody, out var bind)
+            session.TrackedStatements is null
+            || (request.Type == FrontendCode.Bind && request.StatementName.IsEmpty)
+            || commandCount != 1
+            || sql[Math.Max(0, sql.IndexOf((byte)0))..] is not [0, 0, 0]
+            || !BindMessage.TryParse(request.BindBody, out var bind)
             || bind.Parameters.Count > 0
             || bind.ResultFormats.Count > 1
         )
             return false;
 
-        var format = bind.ResultFormats.Count == 0 ? default : bind.ResultFormats[0];
-        if (format is not (0 or 1) || ComputeOverrides(session, analysis) is not { } result)
-            return false;
-
-        if (!request.ParseBody.IsEmpty)
-        {
-            statements.CacheUnnamedAnalysis(analysis);
-            statements.ClientStatements.SetUnnamed(request.ParseBody);
-            BackendMessages.WriteParseComplete(session.Connection);
-        }
-
-        BackendMessages.WriteBindComplete(session.Connection);
-        if (request.HasDescribe && analysis.Steps[0].Kind != StepKind.UnlockAll)
-            BackendMessages.WriteNoData(session.Connection);
-
-        Respond(session, analysis, result, request.Length, request.HasDescribe, format);
-        return true;
+        format = bind.ResultFormats.Count == 0 ? default : bind.ResultFormats[0];
+        return format is 0 or 1;
     }
 
     /// <summary>The client's overrides after these statements; null if only a server can tell.</summary>
@@ -106,8 +102,7 @@ internal static class LocalResponder
 
         // The rights of a role decide what it may set.
         if (
-            !analysis.HasAny(SqlTraits.LocallyAnswerable)
-            || session.StateTracker is not { Mode: SessionStateMode.Follow, IsPinned: false }
+            session.StateTracker is not { Mode: SessionStateMode.Follow, IsPinned: false }
             || session.LoginValues.Reported.Count == 0
             || values.HasRole
             || loginOverrides.HasRole
@@ -172,17 +167,9 @@ internal static class LocalResponder
         return values;
     }
 
-    private static void Respond(
-        ClientSession session,
-        in SqlAnalysis analysis,
-        ParameterValues result,
-        int length,
-        bool hasDescribe,
-        short format
-    )
+    private static void RunSteps(ClientSession session, in SqlAnalysis analysis, bool hasDescribe, short format)
     {
         var client = session.Connection;
-        var before = client.UnsentBytes;
         foreach (var step in analysis.Steps)
         {
             if (step.Kind is StepKind.DiscardAll or StepKind.DeallocateAll)
@@ -209,17 +196,5 @@ internal static class LocalResponder
             if (step.Tag is { } tag)
                 BackendMessages.WriteCommandComplete(client, tag);
         }
-
-        ReportedParameters.SendChanges(session, ComputeReported(session, result));
-        session.Overrides = result;
-        BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
-        var counters = session.Counters;
-        counters.LocalResponses++;
-
-        counters.Received += length;
-        counters.Sent += client.UnsentBytes - before;
-        session.RequestedAt = session.Reactor.Now;
-        client.Consume(length);
-        client.Flush();
     }
 }

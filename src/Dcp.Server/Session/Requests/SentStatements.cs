@@ -87,7 +87,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
     private static bool CanIdentify(FrontendCode type, ReadOnlySpan<byte> body, long length) =>
         type == FrontendCode.Bind
             ? StatementHeader.TryRead(type, body, out _)
-            : length > StatementHeader.MaxLength || !RequestPlanner.NeedsBody((byte)type);
+            : length > StatementHeader.MaxLength || !StatementHeader.NeedsBody((byte)type);
 
     private void Scan(FrontendCode type, ReadOnlySpan<byte> body)
     {

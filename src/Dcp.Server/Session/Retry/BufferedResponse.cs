@@ -91,25 +91,19 @@ internal struct BufferedResponse
     internal static bool TryDiscard(ServerConnection server)
     {
         var input = server.Connection!.Input;
-        for (var offset = 0; offset < input.Length; )
+        for (MessageCursor messages = new(input); messages.TryReadResponse(out var code, out var body); )
         {
             while (server.Replies.TryDequeueSynthetic(out _)) { }
 
-            var code = (BackendCode)input[offset];
-            if (
-                code == BackendCode.ParameterStatus
-                && RetryEligibility.TryReadMessage(input[offset..], out _, out var body, out _)
-                && ParameterStatusMessage.TryParse(body, out var status)
-            )
+            if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
                 server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
 
             var isExpected =
                 code == BackendCode.ReadyForQuery
-                    ? server.Replies.OnReadyForQuery((TransactionStatus)input[offset + MessageScanner.HeaderSize])
+                    ? body is [var ready] && server.Replies.OnReadyForQuery((TransactionStatus)ready)
                     : server.Replies.OnResponse(code);
             if (!isExpected)
                 break;
-            offset += BinaryPrimitives.ReadInt32BigEndian(input[(offset + 1)..]) + 1;
         }
 
         server.Connection.Consume(input.Length);

@@ -11,17 +11,17 @@ namespace Dcp.Server.Session;
 /// </summary>
 /// <remarks>
 /// <code>
-/// reason       request                              sign in the response                 runs again          at most
-/// Ended        first on a server that was idle      the end, before the probe's reply;  on another server   5 times
-///                                                   or 57P05 first, then the end
-/// Drained      on CockroachDB, nothing behind it    57P01 alone, then the end          on another server   5 times
-/// Refused      on a standby, in a transaction       an error of standbys, or the end   on the primary      once
-///              that has read nothing
-/// Stale        prepares or describes a statement    0A000                              with a new one      once
-///              that the server has already
-/// Evicted      uses a statement on CockroachDB      26000                              prepared again      once
-/// Statement    a single SELECT, INSERT or similar   40001                              after a pause       by setting
-/// Transaction  in a transaction block               40001                              from the beginning  by setting
+/// reason               request                    sign in the response          runs again          at most
+/// ClosedWhileIdle      first on an idle server    the end, before the probe's   on another server   5 times
+///                                                 reply; or 57P05, then the end
+/// NodeDraining         alone, on CockroachDB      57P01 alone, then the end     on another server   5 times
+/// StandbyRejected      on a standby, before its   a standby's error, or the     on the primary      once
+///                      transaction has read       end
+/// StalePlan            prepares or describes a    0A000                         with a new one      once
+///                      statement of the server
+/// StatementEvicted     binds on CockroachDB       26000                         prepared again      once
+/// StatementConflict    a single statement         40001                         after a pause       by setting
+/// TransactionConflict  in a transaction block     40001                         from the beginning  by setting
 /// </code>
 /// </remarks>
 [Flags]
@@ -100,10 +100,9 @@ internal sealed class RequestRetry(ClientSession session)
     internal bool IsBackingOff { get; private set; }
 
     /// <summary>Copies the next request, which is about to be sent. False if it cannot run again.</summary>
-    internal bool TryBegin(ServerConnection server)
+    internal bool TryBegin(ServerConnection server, ClientRequest request)
     {
-        var input = session.Connection.Input;
-        var possible = RetryEligibility.GetPossibleReasons(session, server, input);
+        var possible = RetryEligibility.GetPossibleReasons(session, server, request);
         // Requests may have arrived behind it since it ran first.
         if (_isRequeued)
             possible |= _possibleReasons & (RetryReasons.NodeDraining | RetryReasons.StatementConflict);
@@ -113,8 +112,8 @@ internal sealed class RequestRetry(ClientSession session)
             possible &= ~(RetryReasons.StalePlan | RetryReasons.StatementEvicted);
         _isRequeued = false;
         _possibleReasons = possible;
-        var length = possible == RetryReasons.None ? 0 : RetryEligibility.GetFirstRequestLength(input);
-        if (length == 0 || !_requests.TryBegin(input[..length]))
+        var length = possible == RetryReasons.None ? 0 : request.Length;
+        if (length == 0 || !_requests.TryBegin(request.Input[..length]))
         {
             StopRecording();
             return false;
@@ -126,20 +125,14 @@ internal sealed class RequestRetry(ClientSession session)
         return true;
     }
 
-    /// <summary>
-    /// Copies the next read, which the relay sends to a standby. False if it must be intercepted, or cannot run
-    /// again.
-    /// </summary>
-    internal bool TryBeginRead(ServerConnection server)
+    /// <summary>Copies a read that is not intercepted. See <see cref="RetryEligibility.NeedsOnlyCopy"/>.</summary>
+    internal bool TryBeginRead(ServerConnection server, ClientRequest request)
     {
-        var reasons = RetryEligibility.GetPossibleReasons(session, server, session.Connection.Input);
-        if ((reasons & ~RetryReasons.ClosedWhileIdle) != RetryReasons.StandbyRejected)
-            return false;
         // If the server has ended unnoticed, the copy runs on the primary.
         session.Lease.MarkUsed();
-        if (!TryBegin(server))
+        if (!TryBegin(server, request))
             return false;
-        _sentBytes = _requests.Current.Length;
+        _sentBytes = request.Length;
         return true;
     }
 
@@ -196,7 +189,7 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>
-    /// Puts the request back into the input. NeedInput: it runs on this server. NeedServer: it waits for another one.
+    /// Puts the request back into the input. NextRequest: it runs on this server. NeedServer: it waits for another one.
     /// ResponseComplete: the client has been told of the failure after all. SessionEnded: the session has ended.
     /// </summary>
     internal async Task<RelayResult> RunAsync(ServerConnection server)
@@ -218,7 +211,7 @@ internal sealed class RequestRetry(ClientSession session)
             return isDiscarded && await RetryConflictAsync(server) is { } result ? result : await GiveUpAsync(server);
         Reprepare(server);
         Requeue();
-        return RelayResult.NeedInput;
+        return RelayResult.NextRequest;
     }
 
     /// <summary>The response goes to the client.</summary>
@@ -369,7 +362,7 @@ internal sealed class RequestRetry(ClientSession session)
     private void Reprepare(ServerConnection server)
     {
         _isReprepared = true;
-        RetryEligibility.TryReadMessage(_requests.Current, out var type, out var body, out _);
+        new MessageCursor(_requests.Current).TryRead(out var type, out var body);
         StatementHeader.TryRead(type, body, out var head);
         if (
             session.TrackedStatements is not { } statements
@@ -419,7 +412,7 @@ internal sealed class RequestRetry(ClientSession session)
                 case TransactionReplay.Outcome.Same:
                     TransactionReplay.ForgetPrepared(session, server, _requests.Current);
                     Requeue();
-                    return RelayResult.NeedInput;
+                    return RelayResult.NextRequest;
                 case TransactionReplay.Outcome.Different:
                     return null;
                 case TransactionReplay.Outcome.SessionEnded:
@@ -474,8 +467,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Puts the sent part of the request back into the input.</summary>
     private void Requeue()
     {
-        session.Connection.PrependInput(_requests.Current[..Math.Min(_sentBytes, _requests.Current.Length)]);
-        session.Planner.ClearAnalysis();
+        session.PrependInput(_requests.Current[..Math.Min(_sentBytes, _requests.Current.Length)]);
         (_isRequeued, IsBuffering) = (true, false);
     }
 }

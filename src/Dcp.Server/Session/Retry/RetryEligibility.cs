@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
@@ -6,115 +6,76 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>Reads a client's request, and finds the reasons for which it may have to run again.</summary>
+/// <summary>Finds the reasons for which a request may have to run again.</summary>
 internal static class RetryEligibility
 {
     /// <summary>Longest request outside of a transaction block that runs again, in bytes.</summary>
     internal const int MaxRequestLength = 16 * 1024;
 
-    /// <summary>The reasons that may apply to the next request.</summary>
-    /// <param name="input">The client's input, beginning with the request.</param>
+    /// <summary>There is a reason why the request may have to run again. Cheap if there is none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool IsPossible(ClientSession session, ServerConnection server, ClientRequest request) =>
+        (session.Pool!.CanRetry || session.Lease.NeedsLivenessProbe || !request.IsSimple)
+        && GetPossibleReasons(session, server, request) != RetryReasons.None;
+
+    /// <summary>A read on a standby could only have to run again on the primary, which a copy is enough for.</summary>
+    internal static bool NeedsOnlyCopy(ClientSession session, ServerConnection server, ClientRequest request) =>
+        (GetPossibleReasons(session, server, request) & ~RetryReasons.ClosedWhileIdle) == RetryReasons.StandbyRejected
+        && request.Length is > 0 and <= RecordedRequests.MaxLength;
+
+    /// <summary>The reasons that may apply to the request.</summary>
     internal static RetryReasons GetPossibleReasons(
         ClientSession session,
         ServerConnection server,
-        ReadOnlySpan<byte> input
+        ClientRequest request
     )
     {
         var settings = session.Pool!.Settings;
         var reasons = session.ReadRouter is { IsOnStandby: true } ? RetryReasons.StandbyRejected : RetryReasons.None;
-        if (settings.RetryTransactions > 0 && IsTransactionRecorded(session, server))
+        if (settings.RetryTransactions > 0 && IsTransactionRecorded(session, server, request))
             reasons |= RetryReasons.TransactionConflict;
         if (!server.Replies.IsInSync)
             return reasons;
-        if (MayHitStalePlan(session, server, input))
+        if (MayHitStalePlan(session, server, request))
             reasons |= RetryReasons.StalePlan;
         var mayBeClosed = session.Lease.NeedsLivenessProbe && settings.RetriesUnstarted;
         if (!mayBeClosed && !settings.HasRetries)
             return reasons;
-        var length = GetFirstRequestLength(input);
-        if (length is 0 or > MaxRequestLength)
+        if (request.Length is 0 or > MaxRequestLength)
             return reasons;
         if (mayBeClosed)
             reasons |= RetryReasons.ClosedWhileIdle;
-        if (length < input.Length)
+        if (!request.IsOnlyInput)
             return reasons;
         if (settings.RetriesDrained && server.Dialect.DrainsNodes && !session.RetainsServer)
             reasons |= RetryReasons.NodeDraining;
-        if (server.Dialect.EvictsStatements && (FrontendCode)input[0] is FrontendCode.Bind or FrontendCode.Describe)
+        if (server.Dialect.EvictsStatements && request.Type is FrontendCode.Bind or FrontendCode.Describe)
             reasons |= RetryReasons.StatementEvicted;
-        if (settings.RetrySerialization > 0 && IsRetriableStatement(session, input))
+        if (settings.RetrySerialization > 0 && IsRetriableStatement(request))
             reasons |= RetryReasons.StatementConflict;
         return reasons;
     }
 
     /// <summary>
-    /// Length in bytes of the first request, including the message that ReadyForQuery answers. 0 if it is incomplete or
-    /// begins with another message.
-    /// </summary>
-    internal static int GetFirstRequestLength(ReadOnlySpan<byte> input)
-    {
-        var rest = input;
-        while (TryReadMessage(rest, out var type, out _, out rest))
-        {
-            switch (type)
-            {
-                case FrontendCode.Query or FrontendCode.FunctionCall or FrontendCode.Sync:
-                    return input.Length - rest.Length;
-                case FrontendCode.Parse
-                or FrontendCode.Bind
-                or FrontendCode.Describe
-                or FrontendCode.Execute
-                or FrontendCode.Close
-                or FrontendCode.Flush:
-                    continue;
-                default:
-                    return 0;
-            }
-        }
-
-        return 0;
-    }
-
-    /// <summary>Reads the next message. False if it is incomplete.</summary>
-    internal static bool TryReadMessage(
-        ReadOnlySpan<byte> input,
-        out FrontendCode type,
-        out ReadOnlySpan<byte> body,
-        out ReadOnlySpan<byte> rest
-    )
-    {
-        type = default;
-        body = rest = default;
-        if (input.Length < MessageScanner.HeaderSize)
-            return false;
-        var length = BinaryPrimitives.ReadInt32BigEndian(input[1..]);
-        if (length < 4 || length >= input.Length)
-            return false;
-        type = (FrontendCode)input[0];
-        body = input[MessageScanner.HeaderSize..(length + 1)];
-        rest = input[(length + 1)..];
-        return true;
-    }
-
-    /// <summary>
     /// The record of the transaction is complete up to this request, which depends on nothing but its text.
     /// </summary>
-    private static bool IsTransactionRecorded(ClientSession session, ServerConnection server) =>
+    private static bool IsTransactionRecorded(ClientSession session, ServerConnection server, ClientRequest request) =>
         (server.Replies.Status == TransactionStatus.Idle || session.RecordingRetry is not null)
         && session.Subscription is null
-        && !session.Planner.NeedsPidRewrite;
+        && !BackendPidRewriter.IsNeeded(server, request.Analysis);
 
     /// <summary>
     /// The client prepares a statement that the server already has, or asks for its columns for the first time. If the
     /// tables have changed since, the server refuses its old statement, while a new one would succeed.
     /// </summary>
-    private static bool MayHitStalePlan(ClientSession session, ServerConnection server, ReadOnlySpan<byte> input)
+    private static bool MayHitStalePlan(ClientSession session, ServerConnection server, ClientRequest request)
     {
+        var messages = request.Messages;
         if (
-            (FrontendCode)input[0] is not (FrontendCode.Parse or FrontendCode.Describe)
-            || input.Length > MaxRequestLength
+            request.Type is not (FrontendCode.Parse or FrontendCode.Describe)
+            || request.Input.Length > MaxRequestLength
             || session.TrackedStatements is not { } statements
-            || !TryReadMessage(input, out var type, out var body, out var rest)
+            || !messages.TryRead(out var type, out var body)
             || !StatementHeader.TryRead(type, body, out var head)
             || head.IsPortal
             || head.Name.IsEmpty
@@ -126,10 +87,10 @@ internal static class RetryEligibility
                 : statements.ClientStatements.Find(head.Name) is { Shape: ResultShape.Unknown } clientStatement
                     && server.Statements.Has(clientStatement.Statement);
         var executeCount = 0;
-        while (isOnServer && TryReadMessage(rest, out type, out _, out rest))
+        while (isOnServer && messages.TryRead(out type, out _))
         {
             if (type == FrontendCode.Sync)
-                return rest.IsEmpty;
+                return messages.Remaining.IsEmpty;
             if (type is not (FrontendCode.Bind or FrontendCode.Describe or FrontendCode.Execute) || executeCount > 1)
                 return false;
             executeCount += type == FrontendCode.Execute ? 1 : 0;
@@ -138,54 +99,34 @@ internal static class RetryEligibility
         return false;
     }
 
-    /// <summary>The text cannot end a transaction itself, as a procedure can, and cannot begin a block.</summary>
-    private static bool IsDataStatement(ClientSession session, ReadOnlySpan<byte> sql) =>
-        session.Planner.Analyze(sql).HasAny(SqlTraits.Dml);
-
     /// <summary>
-    /// The input is a Query with one statement, or Parse, Bind, Describe, Execute and Sync for one statement, which can
-    /// run again after it has failed as a whole.
+    /// The request is a query, or Parse, Bind, Describe, Execute and Sync, for one statement that can run again after it
+    /// has failed as a whole. Unlike a procedure, it cannot end a transaction itself.
     /// </summary>
-    private static bool IsRetriableStatement(ClientSession session, ReadOnlySpan<byte> input)
+    private static bool IsRetriableStatement(ClientRequest request)
     {
-        ReadOnlySpan<byte> name = default;
-        ReadOnlySpan<byte> sql = default;
-        var (isParsed, isBound) = (false, false);
-        for (
-            FrontendCode previous = default;
-            TryReadMessage(input, out var type, out var body, out input);
-            previous = type
-        )
+        if (request.IsSimple || !request.Analysis.HasAny(SqlTraits.Dml))
+            return request.Analysis.HasAny(SqlTraits.Dml);
+
+        StatementHeader.TryRead(request.Type, request.Body, out var first);
+        var messages = request.Messages;
+        var isBound = false;
+        for (FrontendCode previous = default; messages.TryRead(out var type, out var body); previous = type)
         {
-            switch (type)
+            if (previous == FrontendCode.Execute)
+                return type == FrontendCode.Sync;
+
+            var isExpected = type switch
             {
-                case FrontendCode.Query:
-                    return previous == default && input.IsEmpty && IsDataStatement(session, body);
-                case FrontendCode.Parse when previous == default && StatementHeader.TryRead(type, body, out var head):
-                    isParsed = true;
-                    name = head.Name;
-                    sql = body[head.NameEnd..];
-                    break;
-                case FrontendCode.Bind
-                or FrontendCode.Describe
-                    when previous != FrontendCode.Execute
-                        && StatementHeader.TryRead(type, body, out var head)
-                        && (!isParsed || head.IsPortal || head.Name.SequenceEqual(name)):
-                    if (type != FrontendCode.Bind)
-                        break;
-                    if (isBound)
-                        return false;
-                    isBound = true;
-                    if (!isParsed)
-                        sql = RequestSql.Get(session, type, body);
-                    break;
-                case FrontendCode.Execute when isBound && previous != FrontendCode.Execute:
-                    break;
-                case FrontendCode.Sync when previous == FrontendCode.Execute && input.IsEmpty:
-                    return IsDataStatement(session, sql);
-                default:
-                    return false;
-            }
+                FrontendCode.Parse => previous == default,
+                FrontendCode.Bind or FrontendCode.Describe => !(isBound && type == FrontendCode.Bind)
+                    && StatementHeader.TryRead(type, body, out var head)
+                    && (head.IsPortal || head.Name.SequenceEqual(first.Name)),
+                _ => type == FrontendCode.Execute && isBound,
+            };
+            if (!isExpected)
+                return false;
+            isBound |= type == FrontendCode.Bind;
         }
 
         return false;

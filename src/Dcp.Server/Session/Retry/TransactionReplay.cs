@@ -37,8 +37,7 @@ internal static class TransactionReplay
             var request = recorded.Get(i, out var expectedHash);
             var isQuery = request[0] == (byte)FrontendCode.Query;
             ForgetPrepared(session, server, request);
-            session.Connection.PrependInput(request);
-            session.Planner.ClearAnalysis();
+            session.PrependInput(request);
             session.ToServer.BeginIntercepted(QueryRewriter.TrySend(session, server));
             if (await SendAndReadAsync(session, server, isQuery, hash) is not { } response)
                 return Outcome.SessionEnded;
@@ -79,7 +78,7 @@ internal static class TransactionReplay
     /// <param name="server">The server that runs it again; null if that is another one.</param>
     internal static void ForgetPrepared(ClientSession session, ServerConnection? server, ReadOnlySpan<byte> request)
     {
-        for (var rest = request; RetryEligibility.TryReadMessage(rest, out var type, out var body, out rest); )
+        for (MessageCursor messages = new(request); messages.TryRead(out var type, out var body); )
         {
             if (type != FrontendCode.Parse || !StatementHeader.TryRead(type, body, out var head) || head.Name.IsEmpty)
                 continue;
@@ -105,13 +104,13 @@ internal static class TransactionReplay
     {
         while (true)
         {
-            if (Relay.ToServer(session, isIntercepted: true) == RelayResult.SessionEnded)
+            if (Relay.SendIntercepted(session) == RelayResult.SessionEnded)
                 return null;
             if (server.Replies.IsBatchOpen)
             {
                 // dcp's own queries to the server have to be answered before the rest is sent.
                 var pendingCount = server.Replies.Count;
-                if (Relay.ToClient(session, isIntercepted: true) == RelayResult.SessionEnded)
+                if (Relay.ToClient(session) == RelayResult.SessionEnded)
                     return null;
                 if (server.Replies.Count != pendingCount)
                     continue;

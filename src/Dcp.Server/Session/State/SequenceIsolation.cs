@@ -31,25 +31,20 @@ internal struct SequenceIsolation
     /// <summary>The hold has lasted its longest time.</summary>
     internal readonly bool HasHoldExpired => _hold is { Timer.IsPending: false };
 
-    /// <summary>Records the text of a statement that may be sent next, and may take a number.</summary>
-    internal void OnAnalyzed(ClientSession session, ReadOnlySpan<byte> sql)
-    {
-        if (session.Pool!.SequenceReaders is not null)
-            (_hold ??= new ServerHold()).NextKey = SequenceReadPredictor.GetKey(sql);
-    }
-
     /// <summary>Records a statement that may take a number.</summary>
-    internal readonly void OnWrite(ClientSession session, ServerConnection server)
+    /// <param name="sql">Empty if the text is unknown.</param>
+    internal void OnWrite(ClientSession session, ServerConnection server, ReadOnlySpan<byte> sql)
     {
         server.LastSequenceUserId = session.Id;
-        if (_hold is not { NextKey: not 0 } hold)
+        if (session.Pool!.SequenceReaders is not { } readers || sql.IsEmpty)
             return;
 
+        var hold = _hold ??= new ServerHold();
         if (hold.ReadCount > 0)
             (hold.Key, hold.ExpectedReads) = (0, 0);
 
-        (hold.PreviousKey, hold.Key, hold.ReadCount) = (hold.Key, hold.NextKey, 0);
-        if (session.Pool!.SequenceReaders!.RecordWrite(hold.Key) is > 0 and var reads)
+        (hold.PreviousKey, hold.Key, hold.ReadCount) = (hold.Key, SequenceReadPredictor.GetKey(sql), 0);
+        if (readers.RecordWrite(hold.Key) is > 0 and var reads)
         {
             hold.Timer?.Cancel();
             (hold.ExpectedReads, hold.Timer) = (reads, null);
@@ -130,9 +125,9 @@ internal struct SequenceIsolation
             return;
 
         if (
-            FastPath.AnalyzeNext(session).HasAny(SqlTraits.UsesSequence)
-            && session.Lease.Sequences._hold is { } hold
-            && readers.ExpectsRead(hold.NextKey)
+            session.PeekRequest() is { IsSimple: true } request
+            && request.Analysis.HasAny(SqlTraits.UsesSequence)
+            && readers.ExpectsRead(SequenceReadPredictor.GetKey(request.Sql))
         )
         {
             server.DirtyState |= DirtyState.Sequences;
@@ -151,7 +146,7 @@ internal struct SequenceIsolation
         && (server.SequenceOwnerId != session.Id || CanReturnToLastServer(session, server));
 
     /// <summary>
-    /// Returns to the server with the client's numbers, or makes this one forget those of others. Intercept: the
+    /// Returns to the server with the client's numbers, or makes this one forget those of others. NextRequest: the
     /// request, still in the input, may run. NeedServer: it waits for another server. SessionEnded: the session has
     /// ended.
     /// </summary>
@@ -170,7 +165,7 @@ internal struct SequenceIsolation
         {
             session.Lease.MarkUsed();
             (server.SequenceOwnerId, server.LastSequenceUserId) = (session.Id, 0);
-            return RelayResult.Intercept;
+            return RelayResult.NextRequest;
         }
 
         if (session.Lease.NeedsLivenessProbe && !server.Connection!.IsAlive)
@@ -219,8 +214,6 @@ internal struct SequenceIsolation
     /// <summary>The client's last writes, and the reads that have followed them.</summary>
     private sealed class ServerHold
     {
-        internal int NextKey { get; set; }
-
         internal int Key { get; set; }
 
         internal int PreviousKey { get; set; }

@@ -138,13 +138,18 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>Records a statement that is sent to the server.</summary>
     /// <param name="bind">The body of its Bind; empty for a Query, or if it has not arrived whole.</param>
     /// <param name="isBound">The statement only runs if an Execute follows.</param>
-    internal void Record(in SqlAnalysis analysis, ReadOnlySpan<byte> bind = default, bool isBound = false)
+    internal void Record(
+        in SqlAnalysis analysis,
+        ReadOnlySpan<byte> sql = default,
+        ReadOnlySpan<byte> bind = default,
+        bool isBound = false
+    )
     {
         session.Lease.PendingCommit.Add(analysis, session.Lease.Server!.Replies);
         if (analysis.HasAny(SqlTraits.UsesSequence))
         {
             UsedSequence = true;
-            session.Lease.Sequences.OnWrite(session, session.Lease.Server!);
+            session.Lease.Sequences.OnWrite(session, session.Lease.Server!, sql);
         }
 
         if (_requestsLock || analysis.HasAny(SqlTraits.UsesAdvisoryLock))
@@ -159,10 +164,10 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     }
 
     /// <summary>Records a statement that may or may not run, and whose parameters are unknown.</summary>
-    internal void RecordPossible(in SqlAnalysis analysis)
+    internal void RecordPossible(in SqlAnalysis analysis, ReadOnlySpan<byte> sql)
     {
         var hasSteps = analysis.Steps.Length > 0;
-        Record(analysis);
+        Record(analysis, sql);
         if (hasSteps)
             PendingSettings?.MarkIncomplete();
     }

@@ -1,4 +1,3 @@
-using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -17,9 +16,6 @@ namespace Dcp.Server.Session;
 /// have lost.</param>
 internal sealed class StartupDefaults(ParameterValues values, bool canQueryServer)
 {
-    /// <summary>Limit of prepared statements that are remembered.</summary>
-    private const int MaxPrepared = 1000;
-
     /// <summary>The effect of the present request if it changes a single setting.</summary>
     private SessionStep? _singleChange;
     private bool _mayReset;
@@ -39,9 +35,6 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// </summary>
     private HashSet<string>? _locallyResetNames;
 
-    /// <summary>The client's prepared statements that may reset a parameter or set an unlisted one, by name.</summary>
-    private Dictionary<string, SqlAnalysis>? _prepared;
-
     /// <summary>
     /// The server may have lost some of the parameters. They have to be set again before its next request.
     /// </summary>
@@ -55,44 +48,15 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// <summary>The parameters, in the database's spelling.</summary>
     internal ParameterValues Values => values;
 
-    /// <summary>
-    /// The next request has to wait until the server is quiet, because it may reset parameters, or because an
-    /// earlier one has.
-    /// </summary>
-    /// <param name="body">Empty if it has not arrived whole.</param>
-    internal bool RequiresInterception(
-        ServerConnection server,
-        FrontendCode type,
-        ReadOnlySpan<byte> body,
-        in SqlAnalysis analysis
-    )
-    {
-        if (HasPendingReset || (NeedsRestore && (server.Replies.IsBusy || CanRestoreNow(server))))
-            return true;
+    /// <summary>The statement may reset parameters, so dcp has to check them before its request ends.</summary>
+    internal bool MustWatch(in SqlAnalysis analysis) => canQueryServer && MayReset(analysis);
 
-        return canQueryServer && (MayReset(analysis) || (type == FrontendCode.Bind && MayReset(GetAnalysis(body))));
-    }
+    /// <summary>The statement may reset a parameter, or set one that pg_settings does not list.</summary>
+    internal bool IsAffectedBy(in SqlAnalysis analysis) => MayReset(analysis) || SetsUnlisted(analysis);
 
-    /// <summary>Records a Parse for the server, whose statement may be a RESET.</summary>
-    internal void OnParse(ReadOnlySpan<byte> body, in SqlAnalysis analysis)
-    {
-        var isRelevant = MayReset(analysis) || SetsUnlisted(analysis);
-        if ((!isRelevant && _prepared is null) || !StatementHeader.TryRead(FrontendCode.Parse, body, out var head))
-            return;
-
-        var key = Encoding.UTF8.GetString(head.Name);
-        if (!isRelevant)
-            _prepared!.Remove(key);
-        else if (_prepared is not { Count: >= MaxPrepared })
-            (_prepared ??= [])[key] = analysis;
-    }
-
-    /// <summary>Records a Bind for the server.</summary>
-    internal void OnBind(ServerConnection server, ReadOnlySpan<byte> body)
-    {
-        if (_prepared is not null)
-            OnStatement(GetAnalysis(body), isAlone: false, server.Dialect);
-    }
+    /// <summary>The query may reset parameters, and may have further statements that must see them.</summary>
+    internal static bool MayRewrite(in SqlAnalysis analysis) =>
+        analysis.MayReset && !analysis.HasAny(SqlTraits.LocallyAnswerable);
 
     /// <summary>
     /// The text to send instead, if the query may reset parameters and has further statements, which must see them;
@@ -101,9 +65,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// <param name="schema">Settings that need a privilege are left for afterwards, because the role may lack
     /// it.</param>
     internal ResetRewrite? GetRewrite(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, SchemaEffects schema) =>
-        analysis.MayReset && !analysis.HasAny(SqlTraits.LocallyAnswerable)
-            ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name)))
-            : null;
+        MayRewrite(analysis) ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name))) : null;
 
     /// <summary>Records a statement that is sent.</summary>
     /// <param name="isAlone">The server runs nothing else until it has answered.</param>
@@ -112,7 +74,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         if (analysis.Details is null && !analysis.CodeMayReset)
             return;
 
-        HasPendingReset |= canQueryServer && MayReset(analysis);
+        HasPendingReset |= MustWatch(analysis);
         foreach (var step in analysis.Steps)
             RecordStep(step, dialect);
 
@@ -292,9 +254,4 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         if (Has(name))
             (_resetNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
     }
-
-    private SqlAnalysis GetAnalysis(ReadOnlySpan<byte> bind) =>
-        _prepared is not null && StatementHeader.TryRead(FrontendCode.Bind, bind, out var head)
-            ? _prepared.GetValueOrDefault(Encoding.UTF8.GetString(head.Name))
-            : default;
 }

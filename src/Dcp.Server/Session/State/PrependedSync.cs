@@ -43,9 +43,6 @@ internal sealed class PrependedSync
     /// </summary>
     internal int SentBytes { get; private set; }
 
-    /// <summary>The request reads pg_prepared_statements, which must not show one of dcp's own.</summary>
-    internal bool MustNotCacheStatement { get; set; }
-
     /// <summary>A prepended sync can do all that this server needs before the client's next request.</summary>
     internal static bool CanHandle(ClientSession session, ServerConnection server)
     {
@@ -60,8 +57,7 @@ internal sealed class PrependedSync
                     Lease.LostServerCount: 0
                 }
             && !session.Host.IsSuspended
-            && session.ToServer.IsBetweenMessages
-            && IsFullySkippedOnError(session.Connection.Input)
+            && IsFullySkippedOnError(session.PeekRequest())
             && (server.DirtyState != DirtyState.All || (server.SqlPrepared.Count == 0 && server.Channels.IsEmpty))
             && server.SqlPrepared.CanServe(session.SqlPrepared)
             && !SessionSync.LacksCustomSettings(session, server)
@@ -75,12 +71,12 @@ internal sealed class PrependedSync
     /// <param name="canShareTransaction">
     /// The request is one statement that can share its transaction, which saves the database BEGIN and COMMIT.
     /// </param>
-    internal void Send(ServerConnection server, bool canShareTransaction = false)
+    internal void Send(ServerConnection server, ClientRequest request, bool canShareTransaction = false)
     {
         if (IsSent)
             return;
 
-        var input = _session.Connection.Input;
+        var input = request.Input;
         input.CopyTo(_request = ArrayPool<byte>.Shared.Rent(input.Length));
         (_length, SentBytes, _isCanceled) = (input.Length, 0, false);
         var (desired, before) = (_session.Overrides, server.Overrides);
@@ -98,10 +94,11 @@ internal sealed class PrependedSync
             canShareTransaction &= name?.Contains("transaction_", StringComparison.OrdinalIgnoreCase) != true;
         }
 
-        // A function may have deallocated dcp's own statement, and another user may have replaced it.
+        // A function may have deallocated dcp's own statement, and another user may have replaced it. Nor may
+        // pg_prepared_statements show it.
         var canCacheStatement =
             (server.DirtyState & DirtyState.Settings) == 0
-            && !MustNotCacheStatement
+            && (request.Analysis.AllEffects & StateEffects.ReadsPreparedList) == 0
             && _session.Host.Settings.MaxPreparedStatements > 0;
         var sharesTransaction = canShareTransaction && !causesReports;
         if (!sharesTransaction)
@@ -176,7 +173,7 @@ internal sealed class PrependedSync
             ArrayPool<byte>.Shared.Return(_request);
         }
 
-        (_request, MustNotCacheStatement) = (null, false);
+        _request = null;
         _session.Lease.PrependedSync = null;
     }
 
@@ -184,12 +181,15 @@ internal sealed class PrependedSync
     /// After an error, the database skips all messages up to the next Sync. So the input must not have another request
     /// behind one, and must end with a message after which the database sends its responses.
     /// </summary>
-    private static bool IsFullySkippedOnError(ReadOnlySpan<byte> input)
+    private static bool IsFullySkippedOnError(ClientRequest request)
     {
-        while (RetryEligibility.TryReadMessage(input, out var type, out _, out input))
+        if (request is { IsSimple: true, IsOnlyInput: true })
+            return true;
+
+        for (var messages = request.Messages; messages.TryRead(out var type, out _); )
         {
-            if (type == FrontendCode.Sync || (type == FrontendCode.Query && input.IsEmpty))
-                return input.IsEmpty;
+            if (type == FrontendCode.Sync || (type == FrontendCode.Query && messages.Remaining.IsEmpty))
+                return messages.Remaining.IsEmpty;
 
             if (type is not (FrontendCode.Query or FrontendCode.Execute) && !StatementHeader.AppliesTo((byte)type))
                 return false;
@@ -255,8 +255,7 @@ internal sealed class PrependedSync
         server.Replies.OnResponse(BackendCode.ErrorResponse);
         TransactionReplay.ForgetPrepared(_session, null, request);
         _session.Retry?.StopRecording();
-        _session.Connection.PrependInput(request);
-        _session.Planner.ClearAnalysis();
+        _session.PrependInput(request);
         _session.Lease.LostServerCount++;
         ClientLoop.DiscardServer(_session, $"could not restore client settings: {error?.Message}");
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -12,22 +11,11 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class QueryRewriter
 {
-    /// <summary>
-    /// The text has to be refused, or uses the client's names for prepared statements. <see cref="StartupDefaults"/>
-    /// knows about the third case.
-    /// </summary>
-    /// <param name="sql">A text that is not plain.</param>
-    internal static bool IsNeeded(
-        ClientSession session,
-        ServerConnection server,
-        ReadOnlySpan<byte> sql,
-        in SqlAnalysis analysis
-    ) =>
-        session.StateTracker is not null
-        && (
-            GetRejection(session, server, sql, analysis) is not null
-            || GetReferences(session, server, analysis) is not null
-        );
+    /// <param name="request">A whole query.</param>
+    internal static bool IsNeeded(ClientSession session, ServerConnection server, ClientRequest request) =>
+        GetRejection(session, server, request.Body, request.Analysis) is not null
+        || GetReferences(session, server, request.Analysis) is not null
+        || (session.StartupDefaults is not null && StartupDefaults.MayRewrite(request.Analysis));
 
     /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
     internal static ErrorFields? GetRejection(
@@ -40,66 +28,50 @@ internal static class QueryRewriter
         ?? session.StateTracker?.GetRejection(server, analysis)
         ?? GetPrepareError(session, server, analysis);
 
-    /// <summary>The next request may be sent in a changed form.</summary>
-    internal static bool MayRewrite(ClientSession session, ServerConnection server)
-    {
-        if (
-            !RetryEligibility.TryReadMessage(session.Connection.Input, out var type, out var sql, out _)
-            || type != FrontendCode.Query
-        )
-            return false;
-
-        var analysis = session.Planner.AnalyzeNext(sql);
-        return GetRejection(session, server, sql, analysis) is not null
-            || analysis.StatementReferences.Length > 0
-            || (analysis.MayReset && !analysis.HasAny(SqlTraits.LocallyAnswerable));
-    }
-
     /// <summary>
     /// Sends a changed form of the next query to a server that has no pending replies, and removes the query from the
     /// client's input. False if the query can be sent as it is.
     /// </summary>
     internal static bool TrySend(ClientSession session, ServerConnection server)
     {
-        var input = session.Connection.Input;
-        if (input[0] != (byte)FrontendCode.Query)
+        var request = session.PeekRequest();
+        if (request.Shape != RequestShape.Query)
             return false;
-        var length = BinaryPrimitives.ReadInt32BigEndian(input[1..]) + 1;
-        if (length > input.Length)
-            return false;
-        var sql = input[MessageScanner.HeaderSize..length];
-        var planner = session.Planner;
-        var analysis = planner.AnalyzeNext(sql);
+
+        var sql = request.Body;
+        var (analysis, length) = (request.Analysis, request.Length);
         if (GetRejection(session, server, sql, analysis) is { } rejection)
         {
+            session.ReadRouter?.OnRejected(rejection);
             RejectedRequest.SendQuery(server, rejection);
         }
         else if (GetReferences(session, server, analysis) is { } references)
         {
-            planner.OnForward(Request.Query, sql, sql.Length, isTracked: true);
-            session.Statements!.SendAliasedQuery(server, references, input[..length], analysis);
+            var (aliases, rewriter) = (session.Statements!.Aliases!, new AliasedQuery());
+            aliases.Prepare(server, references, rewriter);
+            StatementAliases.SendSync(server);
+            server.Connection!.Write(request.Input[..length]);
+            StatementRecorder.OnQuerySent(
+                session,
+                server,
+                analysis,
+                sql,
+                rewriter,
+                aliases.RecordExecution(references)
+            );
         }
         else if (session.StartupDefaults?.GetRewrite(sql, analysis, server.Pool.Database.Schema.Effects) is { } rewrite)
         {
-            planner.OnForward(Request.Query, sql, sql.Length, isTracked: true);
-            session.Statements?.OnQuery(analysis);
-            session.StateTracker?.PendingSettings?.MarkIncomplete();
             FrontendMessages.WriteQuery(server.Connection!, rewrite.Sql);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Request = Request.Query,
-                    MayDeallocate = analysis.HasAny(SqlTraits.DeallocatesStatements),
-                    ResponseRewriter = rewrite,
-                }
-            );
+            StatementRecorder.OnQuerySent(session, server, analysis, sql, rewrite);
+            session.StateTracker?.PendingSettings?.MarkIncomplete();
         }
         else
         {
             return false;
         }
 
-        session.Connection.Consume(length);
+        session.ConsumeInput(length);
         session.Counters.Received += length;
         session.Lease.StatementTimer?.OnBytesSent(length);
         session.Lease.OnQueryStarted();

@@ -1,7 +1,5 @@
-using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
-using Dcp.Server.Sql;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -15,18 +13,25 @@ internal sealed class LongMessage(FrontendCode type, int length)
     internal FrontendCode Type => type;
 
     /// <summary>
-    /// An unnamed Parse is collected too, so that another server can receive it later, unless it is too long for that.
+    /// A Parse is collected, an unnamed one so that another server can receive it later, unless it is too long for
+    /// that. A Bind is collected if its parameters say which setting changes, or for how long.
     /// </summary>
-    internal static bool ShouldBufferParse(ReadOnlySpan<byte> name, int length, bool hasServer) =>
-        !name.IsEmpty || (hasServer && length <= StatementLimits.MaxLength);
-
-    /// <summary>A Bind is collected if its parameters say which setting changes, or for how long.</summary>
-    internal static bool ShouldBufferBind(in SqlAnalysis analysis, int length)
+    internal static bool ShouldBuffer(
+        FrontendCode type,
+        ReadOnlySpan<byte> name,
+        int length,
+        StatementRelay statements,
+        bool hasServer
+    )
     {
-        foreach (var step in analysis.Steps)
+        var fits = hasServer && length <= StatementLimits.MaxLength;
+        if (type != FrontendCode.Bind)
+            return type == FrontendCode.Parse && (fits || !name.IsEmpty);
+
+        foreach (var step in statements.GetAnalysis(name).Steps)
         {
             if (step.Name.Parameter != 0 || step.Value.Parameter != 0 || step.IsLocal.Parameter != 0)
-                return length <= StatementLimits.MaxLength;
+                return fits;
         }
 
         return false;
@@ -37,19 +42,16 @@ internal sealed class LongMessage(FrontendCode type, int length)
     internal void Free() => _buffer.Free();
 
     /// <summary>
-    /// Collects the part that has arrived, and sends the message once it is complete. Null if it was sent.
+    /// Collects the part that has arrived, and sends the message once it is complete.
     /// ClientViolation: the client has too many statements.
     /// </summary>
-    internal RelayResult? Continue(
-        Connection client,
-        ServerConnection? server,
-        StatementRelay? statements,
-        RequestPlanner? planner
-    )
+    internal RelayResult Continue(ClientSession session)
     {
-        var part = Math.Min(_buffer.RemainingLength, client.Input.Length);
-        _buffer.Add(client.Input[..part]);
-        client.Consume(part);
+        var (server, statements) = (session.Lease.Server, session.TrackedStatements);
+        var input = session.Connection.Input;
+        var part = Math.Min(_buffer.RemainingLength, input.Length);
+        _buffer.Add(input[..part]);
+        session.ConsumeInput(part);
         if (!_buffer.IsComplete)
             return RelayResult.NeedInput;
         if (server is null)
@@ -65,7 +67,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         {
             return RelayResult.ClientViolation;
         }
-        else if (statements.MustAwaitResponses(server, type, head.Name, body[head.NameEnd..]))
+        else if (statements.DeferIfDependent(server, type, head.Name, body[head.NameEnd..]))
         {
             return RelayResult.NeedResponses;
         }
@@ -79,12 +81,11 @@ internal sealed class LongMessage(FrontendCode type, int length)
         }
         else
         {
-            planner!.OnTrackedMessage(type, body);
             var name = statements.HandleBindOrDescribe(server, Request.Bind, head.Name, body);
             head.Write(server.Connection!, type, body, name.IsEmpty ? head.Name : name);
         }
 
         Free();
-        return null;
+        return RelayResult.Accepted;
     }
 }

@@ -31,6 +31,10 @@ internal readonly ref struct StatementHeader
     internal static bool AppliesTo(byte type) =>
         (FrontendCode)type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe or FrontendCode.Close;
 
+    /// <summary>Messages of this type have their effect in their body.</summary>
+    internal static bool NeedsBody(byte type) =>
+        (FrontendCode)type is FrontendCode.Query or FrontendCode.Parse or FrontendCode.FunctionCall;
+
     /// <summary>
     /// The input ends within a request that it can hold whole. That waits for its rest, so that its effect does not
     /// depend on how its bytes arrive.
@@ -38,11 +42,13 @@ internal readonly ref struct StatementHeader
     /// <param name="maxLength">The limit of a message. A longer one is refused at once.</param>
     internal static bool IsIncomplete(ReadOnlySpan<byte> input, int maxLength)
     {
-        var length =
-            input.Length < MessageScanner.HeaderSize ? input.Length : BinaryPrimitives.ReadInt32BigEndian(input[1..]);
+        if (input.Length < MessageScanner.HeaderSize)
+            return ClientRequest.CanBeginWith(input[0]);
+
+        var length = BinaryPrimitives.ReadInt32BigEndian(input[1..]);
         return length >= input.Length
             && length <= Math.Min(maxLength, MaxLength)
-            && (AppliesTo(input[0]) || RequestPlanner.NeedsBody(input[0]) || input[0] == (byte)FrontendCode.Execute);
+            && (AppliesTo(input[0]) || NeedsBody(input[0]) || input[0] == (byte)FrontendCode.Execute);
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ internal static class SessionSync
     /// Client and server already have the same state. Equal sets are replaced by one object, which makes the next
     /// comparison fast.
     /// </summary>
-    internal static bool IsSynced(ClientSession session, ServerConnection server)
+    internal static bool TryShareState(ClientSession session, ServerConnection server)
     {
         if (server.DirtyState != DirtyState.None || server.Pool.Database.SignsIdentity || session.IsMovingTransaction)
             return false;

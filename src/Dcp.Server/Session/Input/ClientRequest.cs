@@ -1,0 +1,219 @@
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>How much of a request dcp can handle in one piece.</summary>
+internal enum RequestShape : byte
+{
+    /// <summary>The input does not begin with a request, or too little of it has arrived to plan it.</summary>
+    None,
+
+    /// <summary>The first message is longer than the input holds, and is streamed.</summary>
+    Partial,
+
+    /// <summary>Any other sequence of messages. Its end may not have arrived yet.</summary>
+    Batch,
+
+    /// <summary>One simple query.</summary>
+    Query,
+
+    /// <summary>
+    /// What drivers usually send: an unnamed Parse or none, then Bind, perhaps Describe, Execute and Sync, all for the
+    /// unnamed portal.
+    /// </summary>
+    SingleStatement,
+}
+
+/// <summary>
+/// The request at the start of a client's input: all messages up to the one that ReadyForQuery answers. It is parsed
+/// and analyzed once, and every feature reads it from here. One object for each client, which
+/// <see cref="ClientSession.PeekRequest"/> keeps current. It stores offsets, because the input may move in memory.
+/// </summary>
+internal sealed class ClientRequest(ClientSession session)
+{
+    private const int HeaderSize = MessageScanner.HeaderSize;
+
+    /// <summary>The input's length, the rules and the schema at the last parse. A change of any outdates it.</summary>
+    private int _inputLength = -1;
+    private LexerRules _rules;
+    private SchemaEffects? _schema;
+
+    private SqlAnalysis _analysis;
+    private int _bodyLength;
+    private int _bindLength;
+    private int _nameLength;
+    private int _length;
+
+    internal RequestShape Shape { get; private set; }
+
+    /// <summary>The type of the first message.</summary>
+    internal FrontendCode Type { get; private set; }
+
+    /// <summary>The analysis of the first statement; the default if that is unknown.</summary>
+    internal ref readonly SqlAnalysis Analysis => ref _analysis;
+
+    /// <summary>The request is one statement, and has arrived whole.</summary>
+    internal bool IsSimple => Shape >= RequestShape.Query;
+
+    /// <summary>A <see cref="RequestShape.SingleStatement"/> describes its portal.</summary>
+    internal bool HasDescribe { get; private set; }
+
+    /// <summary>The request, and everything that has arrived after it.</summary>
+    internal ReadOnlySpan<byte> Input => session.Connection.Input[.._inputLength];
+
+    internal MessageCursor Messages => new(Input);
+
+    /// <summary>The number of bytes in the request; 0 if its end has not arrived.</summary>
+    internal int Length => IsSimple ? _length : MeasureBatch();
+
+    /// <summary>The request has arrived whole, and nothing after it.</summary>
+    internal bool IsOnlyInput => Length == _inputLength;
+
+    /// <summary>The body of the first message; empty if it has not arrived whole.</summary>
+    internal ReadOnlySpan<byte> Body => _bodyLength == 0 ? default : Input.Slice(HeaderSize, _bodyLength);
+
+    /// <summary>The text of the first statement, as in <see cref="RequestSql.Get"/>.</summary>
+    internal ReadOnlySpan<byte> Sql => RequestSql.Get(session, Type, Body);
+
+    /// <summary>The body of a single statement's Bind.</summary>
+    internal ReadOnlySpan<byte> BindBody =>
+        Input.Slice(Type == FrontendCode.Bind ? HeaderSize : (2 * HeaderSize) + _bodyLength, _bindLength);
+
+    /// <summary>The name of the statement that a single statement binds.</summary>
+    internal ReadOnlySpan<byte> StatementName => _nameLength == 0 ? default : BindBody.Slice(1, _nameLength);
+
+    private static ReadOnlySpan<byte> Describe => [(byte)FrontendCode.Describe, 0, 0, 0, 6, (byte)ObjectKind.Portal, 0];
+
+    /// <summary>Execute without its row limit, which takes four more bytes.</summary>
+    private static ReadOnlySpan<byte> Execute => [(byte)FrontendCode.Execute, 0, 0, 0, 9, 0];
+
+    private static ReadOnlySpan<byte> Sync => [(byte)FrontendCode.Sync, 0, 0, 0, 4];
+
+    /// <summary>A message of this type can begin a request.</summary>
+    internal static bool CanBeginWith(byte type) =>
+        (FrontendCode)type
+            is not (
+                FrontendCode.CopyData
+                or FrontendCode.CopyDone
+                or FrontendCode.CopyFail
+                or FrontendCode.Flush
+                or FrontendCode.Terminate
+            );
+
+    /// <summary>Parses the input, unless that has happened.</summary>
+    internal void Refresh()
+    {
+        var input = session.ToServer.IsBetweenMessages ? session.Connection.Input : default;
+        var (rules, schema) = (session.LexerRules, session.SchemaEffects);
+        if (input.Length == _inputLength && rules == _rules && ReferenceEquals(schema, _schema))
+            return;
+
+        (_inputLength, _rules, _schema) = (input.Length, rules, schema);
+        Parse(input);
+    }
+
+    /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
+    internal void Invalidate() => (_inputLength, _schema) = (-1, null);
+
+    /// <summary>The analysis of any text of the request. That of the first one is known.</summary>
+    internal SqlAnalysis Analyze(ReadOnlySpan<byte> sql) => sql.Overlaps(Sql) ? _analysis : session.Analyze(sql);
+
+    /// <summary>The number of requests that have begun; null if the input ends within a message.</summary>
+    internal int? CountPipelined()
+    {
+        var (count, isMidRequest) = (0, false);
+        var messages = Messages;
+        while (messages.TryRead(out var type, out _))
+        {
+            count += isMidRequest ? 0 : 1;
+            isMidRequest = !IsLast(type);
+        }
+
+        return messages.Remaining.IsEmpty && session.ToServer.IsBetweenMessages ? count : null;
+    }
+
+    private static bool IsLast(FrontendCode type) =>
+        type is FrontendCode.Query or FrontendCode.Sync or FrontendCode.FunctionCall;
+
+    private void Parse(ReadOnlySpan<byte> input)
+    {
+        (Shape, _bodyLength) = (RequestShape.None, 0);
+        Type = input.IsEmpty ? default : (FrontendCode)input[0];
+        MessageCursor messages = new(input);
+        var maxLength = session.ToServer.MaxLength;
+        if (!messages.TryRead(out _, out var body) || body.Length > maxLength - 4)
+        {
+            ParsePartial(input, maxLength);
+            return;
+        }
+
+        _bodyLength = body.Length;
+        if (Type == FrontendCode.Query && !body.IsEmpty && !session.ToServer.RejectsQueries)
+            (Shape, _length) = (RequestShape.Query, HeaderSize + body.Length);
+        else if (CanBeginWith(input[0]))
+            Shape = TryParseSingleStatement(body, messages, maxLength)
+                ? RequestShape.SingleStatement
+                : RequestShape.Batch;
+
+        _analysis =
+            Type == FrontendCode.Bind ? AnalyzeBound(body)
+            : Shape == RequestShape.Query ? SqlAnalysis.Analyze(body, _rules, _schema!)
+            : Type == FrontendCode.Parse && Sql is [_, ..] sql ? SqlAnalysis.Analyze(sql, _rules, _schema!)
+            : default;
+    }
+
+    private void ParsePartial(ReadOnlySpan<byte> input, int maxLength)
+    {
+        _analysis = default;
+        if (input.Length < HeaderSize || !CanBeginWith(input[0]) || StatementHeader.IsIncomplete(input, maxLength))
+            return;
+
+        Shape = RequestShape.Partial;
+
+        // A Bind names its statement at the beginning, however long it is.
+        if (Type == FrontendCode.Bind)
+            _analysis = AnalyzeBound(input[HeaderSize..]);
+    }
+
+    private SqlAnalysis AnalyzeBound(ReadOnlySpan<byte> bind) =>
+        !StatementHeader.TryRead(FrontendCode.Bind, bind, out var head) ? default
+        : session.TrackedStatements is { } statements ? statements.GetAnalysis(head.Name)
+        : session.UntrackedStatements?.Find(head.Name) ?? default;
+
+    /// <param name="messages">Stands after the first message.</param>
+    private bool TryParseSingleStatement(ReadOnlySpan<byte> first, MessageCursor messages, int maxLength)
+    {
+        var (type, isParsed) = (Type, Type == FrontendCode.Parse);
+        var bind = first;
+        if (isParsed && (first is not [0, _, ..] || !messages.TryRead(out type, out bind)))
+            return false;
+        if (type != FrontendCode.Bind || bind is not [0, .. var afterPortal] || bind.Length > maxLength - 4)
+            return false;
+
+        (_bindLength, _nameLength) = (bind.Length, afterPortal.IndexOf((byte)0));
+        var rest = messages.Remaining;
+        HasDescribe = rest.StartsWith(Describe);
+        rest = HasDescribe ? rest[Describe.Length..] : rest;
+        var syncOffset = Execute.Length + sizeof(int);
+        _length = _inputLength - rest.Length + syncOffset + Sync.Length;
+        return (isParsed ? _nameLength == 0 : _nameLength >= 0)
+            && rest.Length >= syncOffset
+            && rest.StartsWith(Execute)
+            && rest[syncOffset..].StartsWith(Sync);
+    }
+
+    private int MeasureBatch()
+    {
+        var messages = Messages;
+        while (messages.TryRead(out var type, out _))
+        {
+            if (IsLast(type))
+                return _inputLength - messages.Remaining.Length;
+            if (type is not (FrontendCode.Execute or FrontendCode.Flush) && !StatementHeader.AppliesTo((byte)type))
+                break;
+        }
+
+        return 0;
+    }
+}

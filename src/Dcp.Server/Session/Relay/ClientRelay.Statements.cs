@@ -1,0 +1,181 @@
+using System.Buffers.Binary;
+using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <content>
+/// Messages with the name of a prepared statement. Only their beginning is needed; it stays in the client's input until
+/// it is complete, and the rest is streamed. A Parse is needed as a whole, and so is a Bind whose parameters change
+/// settings.
+/// </content>
+internal partial struct ClientRelay
+{
+    /// <summary>False if the message is handled like any other. Unless it is accepted, it stays in the input.</summary>
+    /// <param name="analysis">That of a Query or Parse.</param>
+    private bool TryHandleStatement(
+        ServerConnection? server,
+        StatementRelay statements,
+        in SqlAnalysis analysis,
+        ref RelayCursor cursor,
+        out RelayResult result
+    )
+    {
+        result = RelayResult.Accepted;
+        var rest = cursor.Remaining;
+        var type = (FrontendCode)rest[0];
+        var deallocated = type == FrontendCode.Query ? analysis.Details?.DeallocatedName : null;
+        if (deallocated is null && !StatementHeader.AppliesTo(rest[0]))
+            return false;
+
+        var length = BinaryPrimitives.ReadInt32BigEndian(rest[1..]);
+        if (length < 4 || length > maxLength)
+            return false;
+        if (deallocated is not null)
+            return TryHandleDeallocate(server!, statements, deallocated, length, ref cursor, ref result);
+
+        var isComplete = length < rest.Length;
+        var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
+        if (!StatementHeader.TryRead(type, body, out var head))
+        {
+            if (!isComplete)
+                result = AwaitName(body);
+            return !isComplete;
+        }
+
+        // Data after the single name is an error, which the server reports.
+        var hasTrailingData = type is FrontendCode.Describe or FrontendCode.Close && length - 4 != head.NameEnd;
+        if (head.IsPortal || hasTrailingData || server is { Replies.IsIgnoringRequests: true })
+            return false;
+
+        if (!isComplete && LongMessage.ShouldBuffer(type, head.Name, length, statements, hasServer: server is not null))
+            result = BeginLongMessage(type, body, length, ref cursor);
+        else if (server is null)
+            result = RelayResult.NeedServer;
+        else
+            result = HandleStatement(server, statements, analysis, head, length, ref cursor);
+        return true;
+    }
+
+    private RelayResult AwaitName(ReadOnlySpan<byte> body) =>
+        body.Length < StatementHeader.MaxLength
+            ? RelayResult.NeedInput
+            : Reject($"statement name is longer than {StatementHeader.MaxLength >> 10} kB");
+
+    /// <summary>Begins to collect a message that is longer than the input holds.</summary>
+    private RelayResult BeginLongMessage(FrontendCode type, ReadOnlySpan<byte> body, int length, ref RelayCursor cursor)
+    {
+        if (length > StatementLimits.MaxLength)
+            return Reject(StatementLimits.TooLongMessage);
+        _longMessage = new LongMessage(type, length - 4);
+        _longMessage.Add(body);
+        cursor.Drop(cursor.Remaining.Length);
+        return RelayResult.Accepted;
+    }
+
+    /// <summary>Handles a DEALLOCATE, because the server knows the statement by another name.</summary>
+    private bool TryHandleDeallocate(
+        ServerConnection server,
+        StatementRelay statements,
+        byte[] name,
+        int length,
+        ref RelayCursor cursor,
+        ref RelayResult result
+    )
+    {
+        if (server.Replies.IsIgnoringRequests)
+            return false;
+
+        cursor.Flush();
+        if (statements.DeferIfDependent(server, FrontendCode.Close, name, default))
+            result = RelayResult.NeedResponses;
+        else if (statements.TryDeallocate(server, name))
+            SkipMessage(length, ref cursor);
+        else
+            return false;
+        return true;
+    }
+
+    /// <summary>Drops the message, so that the server receives nothing of it.</summary>
+    private RelayResult SkipMessage(int length, ref RelayCursor cursor)
+    {
+        cursor.Drop(BeginStreaming(cursor.Remaining, length, forwardsRest: false));
+        return RelayResult.Accepted;
+    }
+
+    /// <summary>
+    /// The number of bytes of the message that have arrived. If more will follow, the scanner is set to stream them.
+    /// </summary>
+    private int BeginStreaming(ReadOnlySpan<byte> rest, int length, bool forwardsRest)
+    {
+        if (length < rest.Length)
+            return length + 1;
+        _scanner.Next(rest, out var consumed);
+        _scanner.Next(rest[consumed..], out _);
+        _isForwarding = forwardsRest;
+        return rest.Length;
+    }
+
+    /// <summary>
+    /// Sends the message with the server's name for its statement, drops it, or leaves it to be sent as it is.
+    /// </summary>
+    private RelayResult HandleStatement(
+        ServerConnection server,
+        StatementRelay statements,
+        in SqlAnalysis analysis,
+        scoped in StatementHeader head,
+        int length,
+        ref RelayCursor cursor
+    )
+    {
+        var rest = cursor.Remaining;
+        var (type, isComplete) = ((FrontendCode)rest[0], length < rest.Length);
+        var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
+        var afterName = body[head.NameEnd..];
+        cursor.Flush();
+        if (type == FrontendCode.Parse && statements.TryRejectParse(server, afterName, analysis))
+            return SkipMessage(length, ref cursor);
+        if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
+            return Reject(StatementLimits.MemoryLimitMessage);
+        if (statements.DeferIfDependent(server, type, head.Name, afterName))
+            return RelayResult.NeedResponses;
+        if (statements.HasShapeChanged(server, type, head.Name))
+        {
+            RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
+            return SkipMessage(length, ref cursor);
+        }
+
+        var shouldDrop = false;
+        ReadOnlySpan<byte> name = default;
+        switch (type)
+        {
+            case FrontendCode.Parse when !head.Name.IsEmpty:
+                statements.HandleParse(server, head.Name, afterName);
+                shouldDrop = true;
+                break;
+            case FrontendCode.Parse:
+                shouldDrop = statements.HandleUnnamedParse(server, afterName, isComplete, analysis);
+                break;
+            case FrontendCode.Close:
+                shouldDrop = !statements.HandleClose(server, head.Name);
+                break;
+            case FrontendCode.Bind:
+                name = statements.HandleBindOrDescribe(server, Request.Bind, head.Name, isComplete ? body : default);
+                break;
+            default:
+                name = statements.HandleBindOrDescribe(server, Request.Describe, head.Name);
+                break;
+        }
+
+        var replaced = name.IsEmpty
+            ? 0
+            : MessageScanner.HeaderSize + head.WriteRenamed(server.Connection!, type, length, body, name);
+        var arrived = BeginStreaming(rest, length, forwardsRest: true);
+        var dropped = shouldDrop ? arrived : replaced;
+        cursor.Drop(dropped);
+        cursor.Forward(arrived - dropped);
+        return RelayResult.Accepted;
+    }
+}

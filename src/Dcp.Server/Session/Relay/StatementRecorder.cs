@@ -1,0 +1,106 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>Tells the features that track a session that a statement goes to its server, on whichever path.</summary>
+internal static class StatementRecorder
+{
+    /// <summary>Records a statement's effects.</summary>
+    /// <param name="sql">Empty if the text is unknown.</param>
+    /// <param name="bind">The body of its Bind; empty for a query, or if it has not arrived whole.</param>
+    /// <param name="isBound">The statement only runs if an Execute follows.</param>
+    internal static void OnStatementSent(
+        ClientSession session,
+        ServerConnection server,
+        in SqlAnalysis analysis,
+        ReadOnlySpan<byte> sql,
+        ReadOnlySpan<byte> bind = default,
+        bool isBound = false
+    )
+    {
+        session.StateTracker?.Record(analysis, sql, bind, isBound);
+        if (analysis.Details is null && analysis.AllEffects == StateEffects.None)
+            return;
+
+        session.StartupDefaults?.OnStatement(
+            analysis,
+            isAlone: !isBound && session.Lease.IsIntercepting,
+            server.Dialect
+        );
+        if (server.Replies.IsIgnoringRequests)
+            return;
+
+        // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.
+        var isControl = analysis.IsPlain && !analysis.HasAny(SqlTraits.Dml);
+        (isControl ? session.ActiveStatements : session.TrackedStatements)?.RecordEffects(analysis, bind);
+    }
+
+    /// <summary>Records a simple query, and the reply that the server owes for it.</summary>
+    /// <param name="rewriter">Changes the response; null if the client gets it as it is.</param>
+    /// <param name="mayDeallocate">A statement that the query executes by name may deallocate others.</param>
+    internal static void OnQuerySent(
+        ClientSession session,
+        ServerConnection server,
+        in SqlAnalysis analysis,
+        ReadOnlySpan<byte> sql,
+        ResponseRewriter? rewriter = null,
+        bool mayDeallocate = false
+    )
+    {
+        OnStatementSent(session, server, analysis, sql);
+        if (!analysis.IsPlain)
+            ExclusiveDatabaseCommand.Inspect(server, sql);
+
+        mayDeallocate |=
+            analysis.HasAny(SqlTraits.DeallocatesStatements)
+            && session.TrackedStatements is not null
+            && !server.Replies.IsIgnoringRequests;
+        EndUnnamedStatement(session, server);
+        if (rewriter is null && !mayDeallocate)
+            server.Replies.OnSent(Request.Query);
+        else
+            server.Replies.OnSent(
+                new PendingRequest
+                {
+                    Request = Request.Query,
+                    MayDeallocate = mayDeallocate,
+                    ResponseRewriter = rewriter,
+                }
+            );
+    }
+
+    /// <summary>Every simple query that the server runs destroys the unnamed statement.</summary>
+    internal static void EndUnnamedStatement(ClientSession session, ServerConnection server)
+    {
+        if (session.ActiveStatements is { } statements && !server.Replies.IsIgnoringRequests)
+            statements.ClearUnnamed();
+    }
+
+    /// <summary>Records a Parse of a client whose prepared statements are not tracked.</summary>
+    internal static void OnUntrackedParse(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> body,
+        in SqlAnalysis analysis
+    )
+    {
+        session.StateTracker?.OnUntrackedParse(analysis);
+        if (!StatementHeader.TryRead(FrontendCode.Parse, body, out var head))
+            return;
+
+        ExclusiveDatabaseCommand.Inspect(server, body[head.NameEnd..]);
+        if (analysis.HasAny(SqlTraits.SignalsBackend) || session.StartupDefaults?.IsAffectedBy(analysis) == true)
+            session.EnsureUntrackedStatements().Add(head.Name, analysis);
+        else
+            session.UntrackedStatements?.Remove(head.Name);
+    }
+
+    /// <summary>The same for a Bind. Its effects on the rest of the session count at each Execute.</summary>
+    internal static void OnUntrackedBind(ClientSession session, ServerConnection server, ReadOnlySpan<byte> body)
+    {
+        if (session.UntrackedStatements is { } known && StatementHeader.TryRead(FrontendCode.Bind, body, out var head))
+            session.StartupDefaults?.OnStatement(known.Find(head.Name), isAlone: false, server.Dialect);
+    }
+}

@@ -1,0 +1,52 @@
+namespace Dcp.Server.Session;
+
+/// <summary>What dcp does around a request, in this order. All but the last need it to be intercepted.</summary>
+[Flags]
+internal enum RequestSteps : ushort
+{
+    None = 0,
+
+    /// <summary>Nothing is sent until the server has answered all earlier requests.</summary>
+    AwaitResponses = 1 << 0,
+
+    /// <summary>The request sets temp_buffers, which this server would reject.</summary>
+    ReplaceServer = 1 << 1,
+
+    /// <summary>An earlier RESET has removed startup parameters (<see cref="StartupDefaults"/>).</summary>
+    RestoreDefaults = 1 << 2,
+
+    /// <summary>The standby may be too far behind (<see cref="StandbyGuard"/>).</summary>
+    GuardStandby = 1 << 3,
+
+    /// <summary>The request declares its transaction read-only (<see cref="MovedTransaction"/>).</summary>
+    LeavePrimary = 1 << 4,
+
+    /// <summary>The request is a <see cref="WalPositionRequest"/>.</summary>
+    ShowPosition = 1 << 5,
+
+    /// <summary>The request calls currval or lastval (<see cref="SequenceIsolation"/>).</summary>
+    IsolateSequences = 1 << 6,
+
+    /// <summary>The request reads pg_prepared_statements (<see cref="PreparedStatementsView"/>).</summary>
+    ShowStatements = 1 << 7,
+
+    /// <summary>The request may have to run again (<see cref="RequestRetry"/>).</summary>
+    Retry = 1 << 8,
+
+    /// <summary>The request may contain clients' process ids (<see cref="BackendPidRewriter"/>).</summary>
+    RewritePids = 1 << 9,
+
+    /// <summary>The query is sent in another form (<see cref="QueryRewriter"/>).</summary>
+    Rewrite = 1 << 10,
+
+    /// <summary>The request may remove startup parameters, which are restored before it ends.</summary>
+    WatchReset = 1 << 11,
+
+    /// <summary>The client's own notifications precede the request's end (<see cref="NotificationRelay"/>).</summary>
+    Notify = 1 << 12,
+
+    /// <summary>A read for a standby is copied, in case the primary has to run it.</summary>
+    CopyRead = 1 << 13,
+}
+
+internal readonly record struct RequestPlan(RequestPath Path, RequestSteps Steps);
