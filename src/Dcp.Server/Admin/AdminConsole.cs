@@ -33,8 +33,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         Interlocked.Increment(ref _clientCount);
         try
         {
-            session.BeginActivity(Activity.None);
-            session.State = ClientState.Idle;
+            session.OpenConsole();
             _stats.GetCounters(session.Reactor).ClientLogins++;
             ConsoleWelcome.Write(session);
             await ServeAsync(session);
@@ -62,7 +61,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
 
     private Task ExecuteAsync(ClientSession session, bool isAdmin, string query)
     {
-        session.RequestedAt = session.Reactor.Now;
+        session.OnRequest();
         var counters = _stats.GetCounters(session.Reactor);
         counters.Queries++;
         counters.Transactions++;

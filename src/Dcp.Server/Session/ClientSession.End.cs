@@ -111,7 +111,7 @@ internal sealed partial class ClientSession
         BeginActivity(Activity.None);
         try
         {
-            ReleaseServer();
+            LeavePool();
         }
         catch (Exception exception)
         {
@@ -137,7 +137,7 @@ internal sealed partial class ClientSession
         Dispose();
     }
 
-    private void ReleaseServer()
+    private void LeavePool()
     {
         if (Pool is not null)
         {

@@ -9,11 +9,10 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// One client, from accept to close. It lives on one reactor, where all members must be used, except <see cref="Stop"/>
-/// and those that the console reads. The stages of its life are in files of their own: <see cref="StartupStage"/>,
-/// <see cref="AuthenticationStage"/>, <see cref="WelcomeStage"/> and <see cref="ClientLoop"/>. This type holds what
-/// they share, and ends the session in one place.
+/// and those that the console reads. This type holds what its <see cref="SessionStages"/> share, changes its state, and
+/// ends it in one place.
 /// </summary>
-internal sealed partial class ClientSession : IDisposable
+internal sealed partial class ClientSession : SessionVariables, IDisposable
 {
     /// <summary>Longest message that PostgreSQL accepts, in bytes.</summary>
     private const int MaxMessageLength = 0x3FFFFFFF - 1;
@@ -49,7 +48,7 @@ internal sealed partial class ClientSession : IDisposable
     internal SessionHost Host { get; }
 
     /// <summary>The network connection. With TLS, the encrypted one.</summary>
-    internal Connection Connection { get; set; }
+    internal Connection Connection { get; private set; }
 
     internal Reactor Reactor => Signal.Reactor;
 
@@ -57,8 +56,6 @@ internal sealed partial class ClientSession : IDisposable
     internal Signal Signal { get; }
 
     internal Waiter Waiter { get; }
-
-    internal ClientState State { get; set; }
 
     internal ClientIdentity Identity { get; set; } = new();
 
@@ -81,7 +78,7 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>
     /// Chooses between the primary and a standby for each request; null if the client does not use standbys.
     /// </summary>
-    internal ReadRouter? ReadRouter { get; set; }
+    internal ReadRouter? ReadRouter { get; private set; }
 
     /// <summary>The pool that its present server is from, or the next one.</summary>
     internal Pool ServerPool => ReadRouter?.Pool ?? Pool!;
@@ -107,14 +104,7 @@ internal sealed partial class ClientSession : IDisposable
     /// </summary>
     internal bool IsMovingTransaction => ReadRouter is { MovedTransaction: not null };
 
-    /// <summary>There may be a reason to disconnect the client before its next transaction.</summary>
-    internal bool MayNeedDisconnect => !Host.Draining.IsEmpty || ToClient.SawPrimaryDemoted;
-
-    /// <summary>
-    /// dcp knows which settings the client has set and reset, because its server is its own or its session state is
-    /// tracked.
-    /// </summary>
-    internal bool IsStateKnown => Mode == PoolMode.Session || Assignment.StateMode != SessionStateMode.Ignore;
+    internal override bool IsStateKnown => Mode == PoolMode.Session || Assignment.StateMode != SessionStateMode.Ignore;
 
     /// <summary>The client keeps its server after a transaction.</summary>
     internal bool RetainsServer => Mode == PoolMode.Session || StateTracker is { IsPinned: true };
@@ -165,38 +155,6 @@ internal sealed partial class ClientSession : IDisposable
         );
 
     /// <summary>
-    /// The settings that the client has chosen, at its login or since. Only these are restored on its next server.
-    /// </summary>
-    internal ParameterValues Overrides { get; set; } = ParameterValues.Empty;
-
-    /// <summary>The values that the client was last told, whether it chose them or not.</summary>
-    internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
-
-    /// <summary>All values that dcp knows of the client's session.</summary>
-    internal ParameterValues Parameters => Overrides.WithAll(Reported);
-
-    /// <summary>
-    /// The custom settings that the client has used, as bits of <see cref="CustomSettingNames.GetBit"/>.
-    /// </summary>
-    internal ulong DefinedCustomSettings { get; set; }
-
-    /// <summary>The <see cref="LogicalClock"/> when the client chose its role; 0 if it has none.</summary>
-    internal long RoleChosenAt { get; set; }
-
-    internal LoginValues LoginValues
-    {
-        get;
-        set
-        {
-            field = value;
-            StartupDefaults = value.Overrides.Count == 0 ? null : new StartupDefaults(value.Overrides, IsStateKnown);
-        }
-    } = LoginValues.None;
-
-    /// <summary>The statements that the client has prepared by SQL, on whichever server.</summary>
-    internal SqlPreparedStatements SqlPrepared { get; set; } = SqlPreparedStatements.Empty;
-
-    /// <summary>
     /// The client's subscription to channels that it listens to without a server of its own; null before its first
     /// LISTEN.
     /// </summary>
@@ -234,9 +192,6 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>The state that the client leaves in its session; null if it is not tracked.</summary>
     internal SessionStateTracker? StateTracker => _stateTracker ?? CreateStateTracker();
 
-    /// <summary>The parameters from the client's startup packet; null if there were none.</summary>
-    internal StartupDefaults? StartupDefaults { get; private set; }
-
     /// <summary>Runs requests again; null before the first one that may need it.</summary>
     internal RequestRetry? Retry => _retry;
 
@@ -245,14 +200,6 @@ internal sealed partial class ClientSession : IDisposable
 
     /// <summary>The client's whole session, on its way to the next server; null if a server has it.</summary>
     internal SessionMigration? Migration { get; set; }
-
-    /// <summary>A server that is to be closed, but whose session cannot be moved.</summary>
-    internal ServerConnection? UnmigratableServer { get; set; }
-
-    /// <summary>
-    /// <see cref="Retry"/> while it has all requests of the present transaction, which may run again; otherwise null.
-    /// </summary>
-    internal RequestRetry? RecordingRetry { get; set; }
 
     internal ServerRelay ToClient { get; }
 
@@ -270,7 +217,7 @@ internal sealed partial class ClientSession : IDisposable
     /// <summary>The time of the connection, as a timestamp of the reactor's clock.</summary>
     internal long ConnectedAt { get; init; }
 
-    internal long RequestedAt { get; set; }
+    internal long RequestedAt { get; private set; }
 
     /// <summary>The counters of the session's pool on this reactor.</summary>
     internal Counters Counters => _counters!;
@@ -302,57 +249,15 @@ internal sealed partial class ClientSession : IDisposable
         }
     }
 
-    /// <summary>Runs the session from startup to the end.</summary>
-    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
-    /// where clients ask for entries by name.</param>
-    internal async Task RunAsync(Func<string, string?>? resolveEntry)
-    {
-        Connection.Owner = Signal;
-        BeginActivity(Activity.Login);
-        var isLoggedIn = false;
-        try
-        {
-            if (await StartupStage.RunAsync(this, resolveEntry) && await AuthenticationStage.RunAsync(this))
-            {
-                if (IsConsole)
-                    await Host.Console.RunAsync(this);
-                else if (Identity.Replication.IsEnabled)
-                    await ReplicationRelay.RunAsync(this);
-                else
-                    isLoggedIn = await WelcomeStage.RunAsync(this);
-            }
-        }
-        catch (Exception exception)
-        {
-            FailInternally(exception);
-        }
+    /// <summary>Continues on another connection to the same client, such as the encrypted one.</summary>
+    internal void ReplaceConnection(Connection connection) => (Connection, connection.Owner) = (connection, Signal);
 
-        if (isLoggedIn && Host.Log.IsVerbose)
-            Host.Log.ClientLoggedIn(LogName, (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalMilliseconds);
-        if (isLoggedIn)
-            ClientLoop.Start(this);
-        else
-            End();
-    }
+    /// <summary>Begins to use standbys, if the client's entry has them.</summary>
+    /// <param name="isNew">The client has just logged in, and has run nothing.</param>
+    internal void EnsureReadRouter(bool isNew) => ReadRouter ??= ReadRouter.Create(this, isNew);
 
-    /// <summary>Continues a session that began in another process.</summary>
-    /// <param name="needsParameters">The client's parameters are not known yet, unless it has a server.</param>
-    internal void Resume(ServerConnection? server, bool needsParameters)
-    {
-        Connection.Owner = Signal;
-        if (server is { DedicatedStartup: not null })
-        {
-            _ = ReplicationRelay.ResumeAsync(this, server);
-            return;
-        }
-
-        if (server is not null)
-            ClientLoop.AttachServer(this, server);
-        if (needsParameters && server is null)
-            _ = WelcomeStage.ResumeAsync(this);
-        else
-            ClientLoop.Start(this);
-    }
+    /// <summary>Records the arrival of a request.</summary>
+    internal void OnRequest() => RequestedAt = Reactor.Now;
 
     internal bool IsConsole => Identity.IsConsole;
 
@@ -365,7 +270,7 @@ internal sealed partial class ClientSession : IDisposable
     internal void RecordSettingUse(string setting)
     {
         if (SettingNames.IsCustom(setting))
-            DefinedCustomSettings |= Pool!.Database.Schema.CustomSettings.GetBit(setting);
+            DefineCustomSettings(Pool!.Database.Schema.CustomSettings.GetBit(setting));
     }
 
     /// <summary>Records what the client does from now on, for its time limit.</summary>

@@ -111,7 +111,7 @@ internal sealed record ClientTransferState
             Principal = Principal,
             Tls = TlsNames.Describe(connection),
         };
-        session.SqlPrepared = SqlPreparedStatements.From(SqlPrepared);
+        session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
         PoolAssigner.Assign(session, database);
         RestoreSettings(session);
         session.Waiter.IsInLogin = false;
@@ -119,23 +119,21 @@ internal sealed record ClientTransferState
         _ = ClientSlot.TryAcquire(session, database.ClientLimit, session.Settings!, isExempt: true);
         host.CancelKeys.Restore(session, CancelKey, CancelTail);
         RestoreStatements(session);
-        session.ReadRouter = ReadRouter.Create(session, isNew: false);
-        session.Resume(serverDescriptor is null ? null : createServer(session), HasPartialParameters);
+        session.EnsureReadRouter(isNew: false);
+        SessionStages.Resume(session, serverDescriptor is null ? null : createServer(session), HasPartialParameters);
     }
 
     private void RestoreSettings(ClientSession session)
     {
         var requested = ParameterValues.From(StartupParameters);
-        session.Overrides = Parameters.Where(name =>
+        var overrides = Parameters.Where(name =>
             OverrideNames?.Contains(name) ?? (requested[name] is not null || LoginParameters[name] != Parameters[name])
         );
-        session.Reported = Parameters.Where(name => !SettingNames.IsUnlisted(name));
-        session.LoginValues = new LoginValues(
-            session.Pool!.ConnectQueryParameters.WithAll(requested),
-            LoginParameters,
-            null
+        session.OnOverridesChanged(overrides, choosesRole: true);
+        session.OnReported(Parameters.Where(name => !SettingNames.IsUnlisted(name)));
+        session.OnLoggedIn(
+            new LoginValues(session.Pool!.ConnectQueryParameters.WithAll(requested), LoginParameters, null)
         );
-        session.RoleChosenAt = session.Overrides.HasRole ? LogicalClock.Next() : 0;
         SessionStateTracker.RegisterInitialSettings(session);
         foreach (var name in CustomSettings)
             session.RecordSettingUse(name);

@@ -60,8 +60,8 @@ internal static class SessionHeartbeat
             return;
         }
 
-        if (session.ReadRouter is { IsOnStandby: true } router)
-            PrimaryFallback.OnHeartbeat(session, router, server);
+        if (session.ReadRouter is { IsOnStandby: true })
+            PrimaryFallback.OnHeartbeat(session, server);
 
         if (SessionMigration.IsDue(session, server))
         {

@@ -274,7 +274,7 @@ internal sealed class SessionHost
         _sets[connection.Reactor.Index].Add(session);
         if (GetDisconnectReason(session) is { } request)
             session.Stop(request);
-        _ = session.RunAsync(resolveEntry);
+        _ = SessionStages.RunAsync(session, resolveEntry);
     }
 
     /// <summary>

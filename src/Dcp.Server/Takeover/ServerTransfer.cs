@@ -98,7 +98,7 @@ internal sealed record ServerTransfer(
             server.OnAccepted();
         server.OnTakenOver(Age, Parameters);
         if (isIdle)
-            server.SequenceOwnerId = ServerConnection.SeveralClients;
+            server.Residue.DisownSequences();
         server.TargetState = targetState;
         if (targetState is null)
             server.CloseReason = "host removed from the configuration";

@@ -19,7 +19,11 @@ internal static partial class ArchitectureMap
 
     /// <summary>Layers of Dcp.Server; each uses only those before it.</summary>
     public static IReadOnlyList<string> Layers { get; } =
-    [.. Table("## Rooms of `Dcp.Server`").Select(row => Name(row[0]))];
+    [.. Table("## Layers of `Dcp.Server`").Select(row => Name(row[0]))];
+
+    /// <summary>Folders of Dcp.Server/Session; each uses only those before it.</summary>
+    public static IReadOnlyList<string> SessionFolders { get; } =
+    [.. Table("## Folders of `Session`").Select(row => Name(row[0]))];
 
     /// <summary>The file of each step of a query; it has the name of its type.</summary>
     public static IReadOnlyList<string> Steps { get; } = [.. Table("## A query's way").Select(row => Name(row[^1]))];

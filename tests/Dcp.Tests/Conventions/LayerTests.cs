@@ -6,6 +6,7 @@ namespace Dcp.Tests.Conventions;
 public sealed partial class LayerTests
 {
     private const string Server = "src/Dcp.Server/";
+    private const string Session = Server + "Session/";
 
     [Fact]
     public void Layers_use_only_the_layers_before_them() =>
@@ -25,6 +26,61 @@ public sealed partial class LayerTests
             where !IsWithin(string.Join('.', folders), declared) || !IsWithin(declared, layer)
             select $"{source.Path}: {declared}"
         );
+
+    /// <summary>
+    /// The folders of Session share a namespace, so this looks for the names of their types. The files directly in
+    /// Session tie the folders together, and may use all of them.
+    /// </summary>
+    [Fact]
+    public void Session_folders_use_only_the_folders_before_them()
+    {
+        var sources = (
+            from source in Repository.Sources
+            where source.Path.StartsWith(Session, StringComparison.Ordinal)
+            let path = source.Path[Session.Length..].Split('/')
+            where path.Length > 1
+            select (Source: source, Folder: path[0])
+        ).ToArray();
+        List<string> order = [.. ArchitectureMap.SessionFolders];
+        Assert.Equal(order.Order(), sources.Select(file => file.Folder).Distinct().Order());
+        var folderOf = sources
+            .SelectMany(file =>
+                Declaration().Matches(file.Source.Code).Select(type => (type.Groups[1].Value, file.Folder))
+            )
+            .Distinct()
+            .ToDictionary();
+        Repository.AssertNone(
+            from file in sources
+            from Match name in TypeName().Matches(file.Source.Code)
+            where folderOf.TryGetValue(name.Value, out var folder) && order.IndexOf(folder) > order.IndexOf(file.Folder)
+            select $"{file.Source.Path}:{file.Source.GetLine(name.Index)} uses {name.Value}, which comes after its folder"
+        );
+    }
+
+    [Fact]
+    public void Features_see_a_client_s_input_only_as_a_request() =>
+        Repository.AssertNone(
+            from source in Repository.Sources
+            where Feature().IsMatch(source.Path)
+            from Match use in ClientInput().Matches(source.Code)
+            select $"{source.Path}:{source.GetLine(use.Index)}: use ClientSession.PeekRequest"
+        );
+
+    [GeneratedRegex(
+        @"^internal (?:\w+ )*?(?:class|struct|enum|interface|record(?: struct)?) (\w+)",
+        RegexOptions.Multiline
+    )]
+    private static partial Regex Declaration();
+
+    /// <summary>A name that is neither a member access nor a property in a pattern.</summary>
+    [GeneratedRegex(@"(?<![\w.])[A-Z]\w+\b(?!:)")]
+    private static partial Regex TypeName();
+
+    [GeneratedRegex("/Session/(State|Prepared|Retry|ReadRouting|Notifications|Limits|Timing)/|/BackendPidRewriter")]
+    private static partial Regex Feature();
+
+    [GeneratedRegex(@"(session\.Connection|client)\.(Input|Consume|PrependInput)\b")]
+    private static partial Regex ClientInput();
 
     private static bool IsWithin(string inner, string outer) =>
         (inner + '.').StartsWith(outer + '.', StringComparison.Ordinal);

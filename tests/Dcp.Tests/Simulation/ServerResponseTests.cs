@@ -118,14 +118,14 @@ public sealed class ServerResponseTests
     {
         await using var world = World.Start();
         var server = AcquireServer(world);
-        server.SequenceOwnerId = 0;
-        server.Link(7, 0);
-        server.Link(7, 0);
-        Assert.Equal(7, server.SequenceOwnerId);
-        server.Link(8, 0);
-        Assert.DoesNotContain(server.SequenceOwnerId, (long[])[7, 8]);
-        server.Link(7, 0);
-        Assert.DoesNotContain(server.SequenceOwnerId, (long[])[7, 8]);
+        server.Residue.OnSequencesDiscarded();
+        server.Residue.OnLinked(7);
+        server.Residue.OnLinked(7);
+        Assert.Equal(7, server.Residue.SequenceOwnerId);
+        server.Residue.OnLinked(8);
+        Assert.DoesNotContain(server.Residue.SequenceOwnerId, (long[])[7, 8]);
+        server.Residue.OnLinked(7);
+        Assert.DoesNotContain(server.Residue.SequenceOwnerId, (long[])[7, 8]);
     }
 
     private static ServerConnection AcquireServer(World world)

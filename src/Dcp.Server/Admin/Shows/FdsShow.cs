@@ -97,11 +97,7 @@ internal static class FdsShow
 
             return rows.Count;
         });
-        reactor.Adopt(channel.Release(), [], connection =>
-        {
-            session.Connection = connection;
-            connection.Owner = session.Signal;
-        });
+        reactor.Adopt(channel.Release(), [], session.ReplaceConnection);
         call.Complete("SHOW");
     }
 

@@ -78,7 +78,7 @@ internal static class AsyncMessages
                 case BackendCode.ErrorResponse:
                     if (!ErrorFields.TryParse(body, out var error))
                         return "malformed error from server";
-                    server.HasSentShutdown = error!.SqlState == SqlState.AdminShutdown;
+                    server.OnError(isShutdown: error!.SqlState == SqlState.AdminShutdown);
                     return $"server closed: {error.Message}";
                 default:
                     return "unexpected message from idle server";

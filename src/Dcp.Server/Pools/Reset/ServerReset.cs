@@ -41,7 +41,7 @@ internal static class ServerReset
 
     /// <summary>Resets the server. Returns an error if it can no longer be used; otherwise null.</summary>
     /// <param name="keepSequences">The last client is still connected, and may ask for the sequence value that it has
-    /// just taken. <see cref="ServerConnection.SequenceOwnerId"/> keeps the value from other clients.</param>
+    /// just taken. <see cref="ResidualState.SequenceOwnerId"/> keeps the value from other clients.</param>
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server, bool keepSequences = false)
     {
         var error = server.Dialect.CanPipelineReset
@@ -168,7 +168,7 @@ internal static class ServerReset
 
         if (discardsAll)
         {
-            server.SequenceOwnerId = 0;
+            server.Residue.OnSequencesDiscarded();
             return await RestoreLoginSettingsAsync(server);
         }
 
@@ -188,7 +188,7 @@ internal static class ServerReset
         var sql = $"{ResetSessionSql}{sequences}SELECT pg_catalog.setseed({NewSeed()});{ListPreparedSql}";
         var result = await ServerQuery.QueryAsync(server, sql);
         if (!keepSequences)
-            server.SequenceOwnerId = 0;
+            server.Residue.OnSequencesDiscarded();
         StringBuilder deallocateSql = new();
         // The earlier function calls return rows with one column.
         foreach (var row in result.Rows)

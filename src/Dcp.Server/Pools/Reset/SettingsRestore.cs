@@ -145,7 +145,7 @@ internal static class SettingsRestore
         if (error is null)
             server.OnSettingsRestored(server.WithReportedSpelling(desired, steps), steps);
         else if (!server.Dialect.HasTransactionalSet)
-            server.Overrides = server.Overrides.WithUnknown(steps.Select(step => step.Name).OfType<string>());
+            server.InvalidateOverrides(steps.Select(step => step.Name).OfType<string>());
 
         return (error, failed);
     }

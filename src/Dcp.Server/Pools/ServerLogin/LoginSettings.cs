@@ -61,7 +61,7 @@ internal static class LoginSettings
                 settings = settings.With(name, server.IsReported(name) ? server.Reported[name]! : value);
         }
 
-        server.ConnectQueryParameters = server.Overrides = settings;
+        server.OnLoginSettingsRead(settings);
         return server.IsUsable && result.Error?.IsFatal != true;
     }
 

@@ -12,16 +12,16 @@ namespace Dcp.Server.Pools;
 internal sealed partial class ServerConnection
 {
     /// <summary>The settings that the session has set. All others have the database's defaults.</summary>
-    internal ParameterValues Overrides { get; set; } = ParameterValues.Empty;
+    internal ParameterValues Overrides { get; private set; } = ParameterValues.Empty;
 
     /// <summary>The overrides that connect_query and login triggers have made. Every client begins with them.</summary>
-    internal ParameterValues ConnectQueryParameters { get; set; } = ParameterValues.Empty;
+    internal ParameterValues ConnectQueryParameters { get; private set; } = ParameterValues.Empty;
 
     /// <summary>The last values that the server has reported, whether they are set or defaults.</summary>
-    internal ParameterValues Reported { get; set; } = ParameterValues.Empty;
+    internal ParameterValues Reported { get; private set; } = ParameterValues.Empty;
 
     /// <summary>A report has arrived since <see cref="Reported"/> was compared with the overrides.</summary>
-    internal bool HasNewReports { get; set; }
+    internal bool HasNewReports { get; private set; }
 
     /// <summary>All values that dcp knows.</summary>
     internal ParameterValues Parameters => Overrides.WithAll(Reported);
@@ -31,10 +31,10 @@ internal sealed partial class ServerConnection
     /// <summary>
     /// The custom settings that are defined here, as bits of <see cref="CustomSettingNames.GetBit"/>.
     /// </summary>
-    internal ulong DefinedCustomSettings { get; set; }
+    internal ulong DefinedCustomSettings { get; private set; }
 
     /// <summary>The <see cref="LogicalClock"/> when the database last checked the session's role.</summary>
-    internal long RoleSetAt { get; set; }
+    internal long RoleSetAt { get; private set; }
 
     internal void OnLoggedIn(
         IReadOnlyList<KeyValuePair<string, string>> loginParameters,
@@ -75,7 +75,7 @@ internal sealed partial class ServerConnection
     {
         Overrides = ConnectQueryParameters;
         UpdateDefaultsFromReports();
-        DirtyState = DirtyState.None;
+        Residue.OnReset();
         SqlPrepared = SqlPreparedStatements.Empty;
         Channels = ChannelSet.Empty;
     }
@@ -85,8 +85,73 @@ internal sealed partial class ServerConnection
     {
         Overrides = overrides;
         if (steps is [.., { Sql: null, Name: { } last }] && ParameterValues.IsRole(last))
-            RoleSetAt = LogicalClock.Next();
+            OnRoleChecked();
     }
+
+    /// <summary>Records the settings that connect_query and login triggers have made.</summary>
+    internal void OnLoginSettingsRead(ParameterValues settings) => ConnectQueryParameters = Overrides = settings;
+
+    /// <summary>Records the complete overrides after a client's transaction.</summary>
+    internal void OnOverridesCaptured(ParameterValues overrides)
+    {
+        Overrides = overrides;
+        if (HasNewReports)
+            UpdateDefaultsFromReports();
+    }
+
+    /// <summary>Records overrides that an error has brought back, or an equal set that clients share.</summary>
+    internal void ReplaceOverrides(ParameterValues overrides) => Overrides = overrides;
+
+    /// <summary>Returns one object for the reported values and a client's equal ones, to compare them faster.</summary>
+    internal ParameterValues ShareReported(ParameterValues equal) =>
+        Reported = ParameterValues.Canonicalize(equal, Reported);
+
+    /// <summary>Records that the server has received a client's whole session from another server.</summary>
+    internal void OnSessionImported(ParameterValues overrides, ParameterValues reported, SqlPreparedStatements prepared)
+    {
+        (Overrides, Reported, SqlPrepared) = (overrides, reported, prepared);
+        OnRoleChecked();
+    }
+
+    internal void OnRoleChecked() => RoleSetAt = LogicalClock.Next();
+
+    internal void OnSqlPrepared(SqlPreparedStatements statements) => SqlPrepared = statements;
+
+    internal void OnListening(ChannelSet channels) => Channels = channels;
+
+    internal void OnCustomSettingsDefined(ulong bits) => DefinedCustomSettings |= bits;
+
+    /// <summary>Compares new reports with the overrides. False if those do not explain them.</summary>
+    internal bool TryExplainReports() => !(HasNewReports = !MatchesReported(Overrides));
+
+    /// <summary>
+    /// Counts every changed report as an override, here and in a client's overrides, which it returns.
+    /// </summary>
+    internal ParameterValues AdoptReports(ParameterValues client)
+    {
+        HasNewReports = false;
+        foreach (var (name, defaultValue) in Defaults.Reported.Items)
+        {
+            if (MatchesReported(name, Overrides))
+                continue;
+
+            var value = Reported[name]!;
+            Overrides = value == defaultValue ? Overrides.Without(name) : Overrides.With(name, value);
+            client = value == defaultValue ? client.Without(name) : client.With(name, value);
+        }
+
+        return client;
+    }
+
+    /// <summary>
+    /// Holds back the reports until the next ReadyForQuery, so that the client only learns the result.
+    /// </summary>
+    internal void HoldReports() => AwaitsParameterStatus = true;
+
+    internal void ReleaseReports() => AwaitsParameterStatus = false;
+
+    /// <summary>Records one of dcp's statements that is sent before a client's request.</summary>
+    internal void OnStatementPrepended() => PendingPrependedResponses++;
 
     /// <summary>The overrides with the values of these steps in the server's own spelling.</summary>
     internal ParameterValues WithReportedSpelling(ParameterValues overrides, List<RestoreStep> steps) =>
@@ -114,7 +179,7 @@ internal sealed partial class ServerConnection
     /// Records that the overrides are certainly complete. Any other reported value is a default, which a reload of the
     /// database's configuration may have changed.
     /// </summary>
-    internal void UpdateDefaultsFromReports()
+    private void UpdateDefaultsFromReports()
     {
         HasNewReports = false;
         var before = Defaults.Reported;
@@ -147,7 +212,7 @@ internal sealed partial class ServerConnection
     }
 
     internal override bool MatchesParameters(ParameterValues parameters) =>
-        DirtyState == DirtyState.None && parameters.Matches(Overrides);
+        Residue.Dirty == DirtyState.None && parameters.Matches(Overrides);
 
     /// <summary>Records a parameter that the server has reported.</summary>
     internal void OnParameterStatus(string name, string value)
@@ -166,8 +231,10 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>Records a RESET. Overrides that the server does not report may or may not be left.</summary>
-    internal void InvalidateUnreported() =>
-        Overrides = Overrides.WithUnknown(Overrides.Names.Where(name => !IsReported(name)));
+    internal void InvalidateUnreported() => InvalidateOverrides(Overrides.Names.Where(name => !IsReported(name)));
+
+    /// <summary>Records that these settings may or may not have changed.</summary>
+    internal void InvalidateOverrides(IEnumerable<string> names) => Overrides = Overrides.WithUnknown(names);
 
     /// <summary>The server reports changes of this setting. Read-only parameters are not settings.</summary>
     internal bool IsReported(string name) => Defaults.Reported[name] is not null;

@@ -18,9 +18,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>PgBouncer's words for a server that has ended without a reason.</summary>
     internal const string CrashedMessage = "server conn crashed?";
 
-    /// <summary>The value of <see cref="SequenceOwnerId"/> after several clients, or unknown ones.</summary>
-    internal const long SeveralClients = -1;
-
     private readonly Reactor _firstReactor;
     private string? _abortReason;
 
@@ -57,39 +54,23 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ServerStatements Statements => Replies.Statements;
 
     /// <summary>The statements that clients have prepared by SQL, as they are on this server now.</summary>
-    internal SqlPreparedStatements SqlPrepared { get; set; } = SqlPreparedStatements.Empty;
-
-    /// <summary>
-    /// The id of the only client that has used the server since its last DISCARD SEQUENCES, and so may have taken
-    /// values from sequences; 0 for none, or <see cref="SeveralClients"/>.
-    /// </summary>
-    internal long SequenceOwnerId { get; set; }
-
-    /// <summary>The id of the last client that may have taken a value from a sequence here.</summary>
-    internal long LastSequenceUserId { get; set; }
-
-    /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
-    internal bool HasUsedTempTables { get; set; }
+    internal SqlPreparedStatements SqlPrepared { get; private set; } = SqlPreparedStatements.Empty;
 
     /// <summary>The channels that the server listens to.</summary>
-    internal ChannelSet Channels { get; set; } = ChannelSet.Empty;
+    internal ChannelSet Channels { get; private set; } = ChannelSet.Empty;
 
-    /// <summary>State that no query shows, and that has to be removed before the next client's request.</summary>
-    internal DirtyState DirtyState { get; set; }
+    internal ResidualState Residue;
 
-    /// <summary>The login and the id of the last client that has run a request here; null before the first.</summary>
-    internal string? LastLogin { get; set; }
-
-    internal long LastClientId { get; set; }
+    internal DirtyState DirtyState => Residue.Dirty;
 
     /// <summary>The number of dcp's own statements whose replies come before those in <see cref="Replies"/>.</summary>
-    internal int PendingPrependedResponses { get; set; }
+    internal int PendingPrependedResponses { get; private set; }
 
     /// <summary>
     /// Those statements may have changed parameters that the server reports. It does so with the next ReadyForQuery,
     /// together with the changes by the client's own request.
     /// </summary>
-    internal bool AwaitsParameterStatus { get; set; }
+    internal bool AwaitsParameterStatus { get; private set; }
 
     /// <summary>
     /// Called with the body of each notification that arrives while no relay reads from the server; null if no client
@@ -113,15 +94,15 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ReadOnlyMemory<byte> CancelKey { get; private set; }
 
     /// <summary>The last error from the server was 57P01.</summary>
-    internal bool HasSentShutdown { get; set; }
+    internal bool HasSentShutdown { get; private set; }
 
     /// <summary>The time of creation, as a timestamp.</summary>
     internal long StartedAt { get; }
 
-    internal long RequestedAt { get; set; }
+    internal long RequestedAt { get; private set; }
 
     /// <summary>The id of the client that uses the server, for the console; 0 for none.</summary>
-    internal long LinkedClientId { get; set; }
+    internal long LinkedClientId { get; private set; }
 
     internal override bool IsUsable =>
         Connection is { IsAlive: true } connection
@@ -138,7 +119,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>Another process could take over the server now: no data is in transit in either direction.</summary>
     internal bool IsReadyForTransfer =>
         IsUsable
-        && DirtyState == DirtyState.None
+        && Residue.Dirty == DirtyState.None
         && DedicatedStartup is null
         && Channels.IsEmpty
         && CloseReason is null
@@ -149,10 +130,20 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>Records the client that uses the server from now on, and the time of its request.</summary>
     internal void Link(long clientId, long requestedAt)
     {
+        if (LinkedClientId != 0 && LinkedClientId != clientId)
+            throw new InvalidOperationException("A server has one client at a time.");
+
         (LinkedClientId, RequestedAt) = (clientId, requestedAt);
-        if (SequenceOwnerId != clientId)
-            SequenceOwnerId = SequenceOwnerId == 0 ? clientId : SeveralClients;
+        Residue.OnLinked(clientId);
     }
+
+    /// <summary>Records the client for which the server runs auth_query, which leaves nothing in the session.</summary>
+    internal void LinkForAuthQuery(long clientId) => (LinkedClientId, HasServed) = (clientId, true);
+
+    internal void Unlink() => (LinkedClientId, OnNotification) = (0, null);
+
+    /// <summary>Records an error from the server.</summary>
+    internal void OnError(bool isShutdown) => HasSentShutdown = isShutdown;
 
     /// <summary>Drops notifications that arrived between two clients and are for neither.</summary>
     internal void DropNotifications()
@@ -195,8 +186,8 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
             values.With(name, parameters[name] ?? values[name]!)
         );
         Overrides = parameters.Where(name => parameters[name] != Defaults.Reported[name]);
-        HasServed = HasUsedTempTables = true;
-        LastLogin = Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.ResetsBetweenClients ? "" : null;
+        HasServed = true;
+        Residue.OnTakenOver(isShared: Pool.HasForcedUser || Pool.Database.SignsIdentity || Pool.ResetsBetweenClients);
         Statements.InvalidateUnnamed();
     }
 

@@ -3,7 +3,7 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>How much of a request dcp can handle in one piece.</summary>
+/// <summary>The form of a request, which decides whether dcp can handle it in one piece.</summary>
 internal enum RequestShape : byte
 {
     /// <summary>The input does not begin with a request, or too little of it has arrived to plan it.</summary>
@@ -19,8 +19,8 @@ internal enum RequestShape : byte
     Query,
 
     /// <summary>
-    /// What drivers usually send: an unnamed Parse or none, then Bind, perhaps Describe, Execute and Sync, all for the
-    /// unnamed portal.
+    /// The usual request of a driver: an unnamed Parse or none, then Bind, perhaps Describe, Execute and Sync, all for
+    /// the unnamed portal.
     /// </summary>
     SingleStatement,
 }

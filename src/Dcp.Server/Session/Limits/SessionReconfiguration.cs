@@ -18,6 +18,6 @@ internal static class SessionReconfiguration
         };
         StatementTimer.Configure(session);
         if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
-            session.ReadRouter ??= ReadRouter.Create(session, isNew: false);
+            session.EnsureReadRouter(isNew: false);
     }
 }

@@ -163,8 +163,7 @@ internal static class AuthQuery
             waiter.Server = null;
         }
 
-        server.LinkedClientId = session.Id;
-        server.HasServed = true;
+        server.LinkForAuthQuery(session.Id);
         return (server, false);
     }
 
@@ -181,7 +180,7 @@ internal static class AuthQuery
     {
         // The previous client must not influence who may log in, for example by its search_path.
         var error =
-            server.Overrides.Matches(server.ConnectQueryParameters) && server.DirtyState == DirtyState.None
+            server.Overrides.Matches(server.ConnectQueryParameters) && server.Residue.Dirty == DirtyState.None
                 ? null
                 : await ServerReset.RunAsync(server);
         var reply = error is null
@@ -189,7 +188,7 @@ internal static class AuthQuery
             : new ServerQueryResult { Error = error };
         error = reply.Error;
         var result = AuthQueryResult.Parse(reply);
-        server.LinkedClientId = 0;
+        server.Unlink();
         if (server.Connection!.IsAlive)
             session.Host.Pools.FailedLogins.RecordAuthQuery(server.Pool, error?.Message ?? result.Problem);
         if (error is null && result.Problem is null && server.IsUsable)

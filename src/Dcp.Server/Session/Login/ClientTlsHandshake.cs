@@ -26,9 +26,8 @@ internal static class ClientTlsHandshake
             return false;
         }
 
-        session.Connection = encrypted;
+        session.ReplaceConnection(encrypted);
         session.Identity = session.Identity with { Tls = TlsNames.Describe(encrypted) };
-        encrypted.Owner = session.Signal;
         if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
             return true;
         session.Finish("received direct TLS connection request without ALPN protocol negotiation extension");

@@ -89,8 +89,9 @@ internal static class WelcomeStage
         }
 
         session.Identity = session.Identity with { StartupParameters = request.Requested };
-        (session.Overrides, session.Reported) = (request.Overrides, request.Reported);
-        session.LoginValues = new LoginValues(request.Overrides, request.Reported, superuser);
+        session.OnOverridesChanged(request.Overrides);
+        session.OnReported(request.Reported);
+        session.OnLoggedIn(new LoginValues(request.Overrides, request.Reported, superuser));
         SessionStateTracker.RegisterInitialSettings(session);
         return reported;
     }
@@ -106,16 +107,14 @@ internal static class WelcomeStage
         var (pool, wasInLogin) = (session.Pool!, session.Waiter.IsInLogin);
         while (await AcquireServerAsync(session) is { } server)
         {
-            session.Lease.Begin(server);
+            session.BecomeActive(server);
             session.Waiter.IsInLogin = true;
             var connectQueryParameters =
                 pool.LoginParameters.Count > 0 ? pool.ConnectQueryParameters : server.ConnectQueryParameters;
-            session.Overrides = WithoutDefaultEncoding(
-                connectQueryParameters.WithAll(ParameterValues.From(requested)),
-                server
+            session.OnOverridesChanged(
+                WithoutDefaultEncoding(connectQueryParameters.WithAll(ParameterValues.From(requested)), server),
+                choosesRole: requested.Any(item => ParameterValues.IsRole(item.Key))
             );
-            if (requested.Any(item => ParameterValues.IsRole(item.Key)))
-                session.RoleChosenAt = LogicalClock.Next();
 
             var isAlive = requested.Count == 0 || await SessionSync.RunAsync(session);
             session.Waiter.IsInLogin = wasInLogin;
@@ -128,8 +127,7 @@ internal static class WelcomeStage
 
     private static async Task<ServerConnection?> AcquireServerAsync(ClientSession session)
     {
-        session.State = ClientState.Waiting;
-        QueueTimeouts.Begin(session);
+        session.BecomeWaiting();
         var server = session.Pool!.Rent(session.Waiter);
         while (server is null)
         {
@@ -146,7 +144,6 @@ internal static class WelcomeStage
             session.Waiter.Server = null;
         }
 
-        session.State = ClientState.Active;
         session.Counters.WaitTime += session.Reactor.Now - session.Waiter.WaitingSince;
         return server;
     }

@@ -128,7 +128,7 @@ internal static class NotificationRelay
         if (!isDone && CanUseHub(session, server, added))
             (isDone, error) = await HandOverAsync(session, server, added);
         session.Subscription?.AbortHandover();
-        server.Channels = isDone ? session.Channels : serverChannels;
+        server.OnListening(isDone ? session.Channels : serverChannels);
         UpdateCounters(session);
         return (isDone ? StateEffects.None : StateEffects.Listens, error);
     }

@@ -175,7 +175,8 @@ internal sealed class StatementRelay(ClientSession session)
     {
         var clientStatement = name.IsEmpty ? null : ClientStatements.Find(name);
         var isNeeded = name.IsEmpty
-            ? ClientStatements.UnnamedShape != ResultShape.Unknown && GetUnnamedShape(server) == ResultShape.Unknown
+            ? ClientStatements.UnnamedShape != ResultShape.Unknown
+                && UnnamedStatement.GetShape(server, ClientStatements) == ResultShape.Unknown
             : clientStatement is not null
                 && Aliases?.IsInView(name) != true
                 && GetPreparer(server).NeedsDescription(clientStatement);
@@ -185,27 +186,13 @@ internal sealed class StatementRelay(ClientSession session)
         {
             PrepareAliases(server, GetReferences(name));
             if (clientStatement is null)
-                DescribeUnnamed(server);
+                UnnamedStatement.Describe(server, ClientStatements);
             else
                 GetPreparer(server).Describe(GetPreparer(server).EnsurePrepared(clientStatement));
         }
 
         FrontendMessages.WriteFlush(server.Connection!);
         return true;
-    }
-
-    private void DescribeUnnamed(ServerConnection server)
-    {
-        EnsureUnnamed(server);
-        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, []);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Request = Request.Describe,
-                IsInternal = true,
-                DescribesUnnamed = true,
-            }
-        );
     }
 
     /// <summary>
@@ -217,15 +204,14 @@ internal sealed class StatementRelay(ClientSession session)
         if (!NeedsShapeCheck(server, type, name))
             return false;
         if (name.IsEmpty)
-            return !ResultShape.Matches(ClientStatements.UnnamedShape, GetUnnamedShape(server))
-                && ClientStatements.HasAll(GetReferences(name));
+            return !ResultShape.Matches(
+                    ClientStatements.UnnamedShape,
+                    UnnamedStatement.GetShape(server, ClientStatements)
+                ) && ClientStatements.HasAll(GetReferences(name));
         return ClientStatements.Find(name) is { } clientStatement
             && ClientStatements.HasAll(clientStatement.Statement.StatementReferences)
             && GetPreparer(server).HasShapeChanged(clientStatement);
     }
-
-    private long GetUnnamedShape(ServerConnection server) =>
-        server.Statements.HasUnnamedFor(ClientStatements) ? server.Statements.UnnamedShape : ResultShape.Unknown;
 
     /// <summary>A Bind of this statement needs nothing but the server's name for it.</summary>
     internal bool CanBindDirectly(ServerConnection server, ReadOnlySpan<byte> name) =>
@@ -242,7 +228,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>Sends a Parse that fails instead, if dcp rejects the statement.</summary>
     internal bool TryRejectParse(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
     {
-        if (QueryRewriter.GetRejection(session, server, sql, analysis) is not { } rejection)
+        if (RejectedRequest.GetError(session, server, sql, analysis) is not { } rejection)
             return false;
 
         session.ReadRouter?.OnRejected(rejection);
@@ -490,7 +476,7 @@ internal sealed class StatementRelay(ClientSession session)
             StatementRecorder.OnStatementSent(session, server, analysis, sql, bind, isBound: true);
         }
 
-        EnsureUnnamed(server);
+        UnnamedStatement.Ensure(server, ClientStatements);
         if (request == Request.Describe)
             server.Replies.OnSent(new PendingRequest { Request = request, DescribesUnnamed = true });
         else
@@ -593,40 +579,6 @@ internal sealed class StatementRelay(ClientSession session)
         || (session.StateTracker is { PendingEffects: var effects } && (effects & StateEffects.Prepares) != 0);
 
     internal StatementAliases EnsureAliases() => Aliases ??= new StatementAliases(session, ClientStatements);
-
-    private void EnsureUnnamed(ServerConnection server)
-    {
-        if (server.Statements.HasUnnamedFor(ClientStatements))
-            return;
-        if (ClientStatements.HasUnnamedBody)
-        {
-            server.Statements.SetUnnamed(ClientStatements);
-            StatementHeader.WriteParse(server.Connection!, [], ClientStatements.Unnamed);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Request = Request.Parse,
-                    IsInternal = true,
-                    UnnamedOwner = ClientStatements,
-                    UnnamedVersion = ClientStatements.UnnamedVersion,
-                }
-            );
-        }
-        else if (!server.Statements.HasNoUnnamed)
-        {
-            // The server has another client's unnamed statement. Once it is closed, the error is the server's own.
-            server.Statements.ClearUnnamed();
-            FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, []);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Request = Request.Close,
-                    IsInternal = true,
-                    UnnamedOwner = ClientStatements,
-                }
-            );
-        }
-    }
 
     private void SendParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {

@@ -19,9 +19,9 @@ internal sealed record MovedTransaction(string Sql, TransactionStatus Status = T
     internal static async Task<RelayResult> LeavePrimaryAsync(ClientSession session, ServerConnection server)
     {
         if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
-            ClientLoop.DiscardServer(session, error.Message);
+            session.DiscardServer(error.Message);
         else
-            ClientLoop.ReleaseServer(session);
+            session.ReleaseServer();
         return RelayResult.NeedServer;
     }
 
@@ -42,7 +42,7 @@ internal sealed record MovedTransaction(string Sql, TransactionStatus Status = T
         if (!session.ReadRouter!.IsOnStandby)
             return session.Lease.Fail("could not begin a transaction", error);
         session.ReadRouter.SendToPrimary(RouteReason.Conflict, this);
-        ClientLoop.DiscardServer(session, error?.Message ?? ServerConnection.CrashedMessage);
+        session.DiscardServer(error?.Message ?? ServerConnection.CrashedMessage);
         return true;
     }
 }

@@ -214,7 +214,9 @@ internal sealed class ReadRouter
             _undeclaredTransaction = null;
     }
 
-    /// <summary>The observed request declares a transaction on the primary read-only, in which nothing has run.</summary>
+    /// <summary>
+    /// The observed request declares a transaction on the primary read-only, in which nothing has run.
+    /// </summary>
     /// <remarks>If the server is in sync, this is the request that begins the transaction.</remarks>
     internal bool IsDeclaredReadOnly(ServerConnection server) =>
         _undeclaredTransaction is not null && !server.Replies.IsInSync;
@@ -237,6 +239,10 @@ internal sealed class ReadRouter
         var retry = _session.EnsureRetry();
         _relayedRetry = retry.TryBeginRead(server, request) ? retry : null;
     }
+
+    /// <inheritdoc cref="StandbyGuard.GetRejection"/>
+    internal ErrorFields? GetRejection(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis) =>
+        StandbyGuard.GetRejection(this, server, sql, analysis);
 
     /// <summary>Records that dcp rejects a statement. The client may then try it again on the primary.</summary>
     internal void OnRejected(ErrorFields rejection) => NeedsPrimary |= StandbyGuard.IsForStandby(rejection);
@@ -383,9 +389,9 @@ internal sealed class ReadRouter
         if (!IsWaiting)
         {
             IsWaiting = true;
-            _session.State = ClientState.Waiting;
-            _session.Waiter.Begin(_session.RequestedAt = _session.Reactor.Now);
-            _session.BeginActivity(Activity.Queue);
+            _session.OnRequest();
+            _session.Waiter.Begin(_session.RequestedAt);
+            _session.BecomeWaiting(isQueued: false);
         }
 
         if (forPrimarySlot && !_awaitsPrimarySlot)

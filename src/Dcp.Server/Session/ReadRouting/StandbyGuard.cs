@@ -87,7 +87,7 @@ internal static class StandbyGuard
     {
         router.UndoCount(RouteReason.Standby);
         router.SendToPrimary(reason, router.Transaction.Restart);
-        ClientLoop.RollBackAndRelease(session);
+        session.RollBackAndRelease();
         return RelayResult.NeedServer;
     }
 
@@ -101,8 +101,8 @@ internal static class StandbyGuard
         session.Waiter.IsCancelRequested = false;
         if (server.Replies.IsInSync && !session.RetainsServer)
         {
-            ClientLoop.ReleaseServer(session);
-            ClientLoop.RejectRequest(session);
+            session.ReleaseServer();
+            session.RejectRequest();
             return RelayResult.NeedServer;
         }
 
@@ -116,7 +116,7 @@ internal static class StandbyGuard
         var client = session.Connection;
         session.StateTracker?.OnEvents(RelayEvents.Failed);
         session.ConsumeInput(session.PeekRequest().Length);
-        BackendMessages.WriteErrorResponse(client, ClientLoop.CanceledError);
+        BackendMessages.WriteErrorResponse(client, ClientSession.CanceledError);
         BackendMessages.WriteReadyForQuery(client, status);
         client.Flush();
         return status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;

@@ -45,7 +45,9 @@ internal static class WalPositionRequest
             )
             : null;
 
-    /// <summary>Replaces the next request, which asks for the position. False if the server cannot tell it now.</summary>
+    /// <summary>
+    /// Replaces the next request, which asks for the position. False if the server cannot tell it now.
+    /// </summary>
     internal static bool TryReplace(ClientSession session, ServerConnection server)
     {
         var request = session.PeekRequest();

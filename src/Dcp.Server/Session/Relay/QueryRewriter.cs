@@ -1,4 +1,3 @@
-using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -13,20 +12,9 @@ internal static class QueryRewriter
 {
     /// <param name="request">A whole query.</param>
     internal static bool IsNeeded(ClientSession session, ServerConnection server, ClientRequest request) =>
-        GetRejection(session, server, request.Body, request.Analysis) is not null
+        RejectedRequest.GetError(session, server, request.Body, request.Analysis) is not null
         || GetReferences(session, server, request.Analysis) is not null
         || (session.StartupDefaults is not null && StartupDefaults.MayRewrite(request.Analysis));
-
-    /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
-    internal static ErrorFields? GetRejection(
-        ClientSession session,
-        ServerConnection server,
-        ReadOnlySpan<byte> sql,
-        in SqlAnalysis analysis
-    ) =>
-        (session.ReadRouter is { } router ? StandbyGuard.GetRejection(router, server, sql, analysis) : null)
-        ?? session.StateTracker?.GetRejection(server, analysis)
-        ?? GetPrepareError(session, server, analysis);
 
     /// <summary>
     /// Sends a changed form of the next query to a server that has no pending replies, and removes the query from the
@@ -40,7 +28,7 @@ internal static class QueryRewriter
 
         var sql = request.Body;
         var (analysis, length) = (request.Analysis, request.Length);
-        if (GetRejection(session, server, sql, analysis) is { } rejection)
+        if (RejectedRequest.GetError(session, server, sql, analysis) is { } rejection)
         {
             session.ReadRouter?.OnRejected(rejection);
             RejectedRequest.SendQuery(server, rejection);
@@ -77,26 +65,6 @@ internal static class QueryRewriter
         session.Lease.OnQueryStarted();
         server.Connection!.Flush();
         return true;
-    }
-
-    /// <summary>
-    /// The error for an EXECUTE of a statement that this server could not prepare. The client still has it, so it gets
-    /// the reason instead of "does not exist".
-    /// </summary>
-    private static ErrorFields? GetPrepareError(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
-    {
-        if (
-            session.SqlPrepared.Count == 0
-            || analysis.StatementReferences is not [{ IsPrepare: false, Name: var bytes }]
-            || server.Replies.Status == TransactionStatus.Failed
-        )
-            return null;
-
-        var name = Encoding.UTF8.GetString(bytes);
-        var isMissing =
-            server.SqlPrepared.Find(name) is null
-            && ((session.StateTracker?.PendingEffects ?? 0) & StateEffects.Prepares) == 0;
-        return isMissing ? session.SqlPrepared.Find(name)?.Error : null;
     }
 
     /// <summary>The client's names that the text uses; null if the server need not know any of them.</summary>

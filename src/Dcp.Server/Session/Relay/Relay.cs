@@ -42,7 +42,7 @@ internal static class Relay
         }
 
         if (!session.Lease.IsIntercepting && before != client.Input.Length)
-            session.RecordingRetry?.StopRecording();
+            session.Retry?.OnUnrecordedInput();
         server.Connection!.Flush();
         if (!wasBusy && server.Replies.IsBusy)
             session.Lease.OnQueryStarted();
@@ -143,8 +143,8 @@ internal static class Relay
         var events = session.ToClient.TakeEvents();
         if (events == RelayEvents.None)
             return events;
-        session.Lease.HasFailedSinceSync |=
-            session.Lease.ParametersBeforeSync is not null && (events & RelayEvents.Failed) != 0;
+        if ((events & RelayEvents.Failed) != 0)
+            session.Lease.OnRequestFailed();
         session.StateTracker?.OnEvents(events);
         session.StartupDefaults?.OnEvents(events);
         return events;

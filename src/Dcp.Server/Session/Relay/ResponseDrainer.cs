@@ -98,7 +98,7 @@ internal sealed class ResponseDrainer(ServerConnection server)
                 server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
                 break;
             case BackendCode.ErrorResponse:
-                server.HasSentShutdown = ShutdownError.Matches(body);
+                server.OnError(isShutdown: ShutdownError.Matches(body));
                 break;
             case BackendCode.CommandComplete when CommandTag.ChangesSchema(body):
                 IsTainted = true;

@@ -246,8 +246,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         {
             BackendCode.ReadyForQuery or BackendCode.ParameterStatus => true,
             BackendCode.CommandComplete => length <= CommandTag.MaxLength,
-            BackendCode.ErrorResponse => NeedsErrorRewrite(server.Replies.FirstPending),
-            BackendCode.NotificationResponse => true,
+            BackendCode.ErrorResponse or BackendCode.NotificationResponse => true,
             BackendCode.RowDescription or BackendCode.ParameterDescription => server.Replies.HasRewrittenReply
                 || server.Replies.First == Request.Describe,
             BackendCode.DataRow => server.Replies.HasRewrittenReply,
@@ -287,7 +286,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             _events |= RelayEvents.Failed;
             StatementTimer?.OnError(body);
             _failedRequest = server.Replies.FirstPending;
-            server.HasSentShutdown = ShutdownError.Matches(body);
+            server.OnError(isShutdown: ShutdownError.Matches(body));
             SawPrimaryDemoted |=
                 server.InRecovery == true && !IsReportedStandby && Demotion.IsIndicatedBy(server, body);
         }
@@ -438,9 +437,12 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                 TransactionCount++;
             _shouldForward = !_isIntercepted || !isLast;
 
-            // An exchange that has joined a pipeline holds back the reports of earlier requests too.
+            // An intercepted request that has joined a pipeline holds back the reports of earlier requests too.
             if (server.AwaitsParameterStatus || _isIntercepted)
-                (server.AwaitsParameterStatus, _mustSendParameters, _shouldForward) = (false, _shouldForward, false);
+            {
+                server.ReleaseReports();
+                (_mustSendParameters, _shouldForward) = (_shouldForward, false);
+            }
         }
 
         if (!isLast)
@@ -467,6 +469,6 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (!_shouldForward && ParameterValues.IsReadOnly(name))
             (_pendingServerInfo ??= []).Add(new(name, value));
         if (_shouldForward && !ParameterValues.IsReadOnly(name))
-            session.Reported = isSame ? server.Reported : session.Reported.With(name, value);
+            session.OnReported(isSame ? server.Reported : session.Reported.With(name, value));
     }
 }

@@ -17,17 +17,13 @@ internal static partial class ClientLoop
         "queue_timeout: no server connection became available, so the request was not run"
     );
 
-    /// <summary>The error for a request that is canceled before any server has begun it.</summary>
-    internal static ErrorFields CanceledError { get; } =
-        ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
-
     private static NextAction StepWaiting(ClientSession session)
     {
         var waiter = session.Waiter;
         if (waiter.IsCancelRequested && TryLeaveQueue(session))
         {
             waiter.IsCancelRequested = false;
-            RejectRequest(session);
+            session.RejectRequest();
             return NextAction.Continue;
         }
 
@@ -51,7 +47,7 @@ internal static partial class ClientLoop
             return NextAction.End;
         if (DriverPing.TryRespond(session))
         {
-            BecomeIdle(session);
+            session.BecomeIdle();
             return NextAction.Continue;
         }
 
@@ -78,7 +74,7 @@ internal static partial class ClientLoop
 
         if (!router.IsOnStandby || !router.TryLeaveStandbyQueue())
             return null;
-        BecomeIdle(session);
+        session.BecomeIdle();
         return NextAction.Continue;
     }
 
@@ -93,7 +89,7 @@ internal static partial class ClientLoop
             return false;
         AbandonmentTracker.RecordRejected(session);
         session.Host.Log.ClientError(session.LogName, s_queueTimeoutError.Message);
-        RejectRequest(session, s_queueTimeoutError);
+        session.RejectRequest(s_queueTimeoutError);
         return true;
     }
 
@@ -108,20 +104,5 @@ internal static partial class ClientLoop
             return session.ServerPool.TryCancelWait(session.Waiter);
         session.Waiter.IsCancelRequested = false;
         return false;
-    }
-
-    /// <summary>Refuses a cancelled request that no server has begun.</summary>
-    internal static void RejectRequest(ClientSession session) => RejectRequest(session, CanceledError);
-
-    private static void RejectRequest(ClientSession session, ErrorFields error)
-    {
-        session.Retry?.End();
-        session.ReadRouter?.CancelRequest();
-        var isQuery = session.ToServer.Reject(session.Connection);
-        BackendMessages.WriteErrorResponse(session.Connection, error);
-        if (isQuery)
-            BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
-        session.Connection.Flush();
-        BecomeIdle(session);
     }
 }

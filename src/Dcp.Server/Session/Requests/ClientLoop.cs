@@ -38,8 +38,7 @@ internal static partial class ClientLoop
     /// <summary>Begins with the server that the client brought along from another process.</summary>
     internal static void AttachServer(ClientSession session, ServerConnection server)
     {
-        session.State = ClientState.Active;
-        session.Lease.Begin(server);
+        session.BecomeActive(server);
         session.BeginActivity(Activity.Idle);
     }
 
@@ -54,9 +53,9 @@ internal static partial class ClientLoop
         try
         {
             if (isNew)
-                session.ReadRouter ??= ReadRouter.Create(session, isNew: true);
+                session.EnsureReadRouter(isNew: true);
             if (isNew && session.Lease.Server is null)
-                BecomeIdle(session);
+                session.BecomeIdle();
             next = RunSteps(session);
         }
         catch (Exception exception)
@@ -153,7 +152,7 @@ internal static partial class ClientLoop
             if (!request.Analysis.HasAny(SqlTraits.LocallyAnswerable) || !LocalResponder.TryRespond(session, request))
                 return AcquireServer(session);
 
-            BecomeIdle(session);
+            session.BecomeIdle();
             return session.TryFinish() ? NextAction.End : NextAction.Continue;
         }
 
@@ -178,26 +177,27 @@ internal static partial class ClientLoop
             return NextAction.End;
         if (session.ReadRouter is { } router && !router.TrySelectPool())
             return NextAction.Wait;
-        session.RequestedAt = session.Reactor.Now;
+        session.OnRequest();
         session.Lease.RequestedAt = session.RequestedAt;
         if (!ReferenceEquals(session.Waiter.Parameters, session.Overrides))
             session.Waiter.Parameters = session.Overrides;
 
         if (session.ServerPool.Rent(session.Waiter) is { } server)
             return LinkServer(session, server);
-        session.State = ClientState.Waiting;
-        QueueTimeouts.Begin(session);
+        session.BecomeWaiting();
         return NextAction.Continue;
     }
 
     private static NextAction LinkServer(ClientSession session, ServerConnection server)
     {
-        session.State = ClientState.Active;
+        session.BecomeActive(server);
         session.BeginActivity(Activity.None);
-        session.Lease.BeginFromPool(server);
-        server.HasServed = true;
+        session.Lease.OnRented();
         if (session.StateTracker is not null)
-            CrossUserReset.OnServerLinked(session, server);
+        {
+            var signed = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
+            server.Residue.OnLogin(signed?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
+        }
 
         if (!ReferenceEquals(session.Reported, server.Reported))
             ReportedParameters.CompareWithServer(session, server);
@@ -227,13 +227,9 @@ internal static partial class ClientLoop
     private static NextAction StepActive(ClientSession session)
     {
         var server = session.Lease.Server!;
-        if (
-            session.Lease.IsUnused
-            && !server.Connection!.IsAlive
-            && ++session.Lease.LostServerCount < Lease.MaxLostServers
-        )
+        if (session.Lease.IsUnused && !server.Connection!.IsAlive && session.Lease.TryCountLostServer())
         {
-            DiscardServer(session, ServerConnection.CrashedMessage);
+            session.DiscardServer(ServerConnection.CrashedMessage);
             return NextAction.Continue;
         }
 
@@ -245,7 +241,7 @@ internal static partial class ClientLoop
 
         if (session.Lease.Sequences.IsHoldingServer && HasSequenceHoldEnded(session, server))
         {
-            ReleaseServer(session);
+            session.ReleaseServer();
             return NextAction.Continue;
         }
 
@@ -257,7 +253,7 @@ internal static partial class ClientLoop
 
         if (session.Lease.Path == RequestPath.Fast)
         {
-            session.Lease.Path = RequestPath.Relay;
+            session.Lease.ChangePath(RequestPath.Relay);
             if (FastPath.TryForwardResponse(session, server))
                 return GetNextAction(session, server.Replies.IsInSync ? RelayResult.InSync : RelayResult.InTransaction);
         }
@@ -275,7 +271,7 @@ internal static partial class ClientLoop
         {
             case RequestPath.Fast:
                 FastPath.Send(session, server, request);
-                session.Lease.Path = RequestPath.Fast;
+                session.Lease.ChangePath(RequestPath.Fast);
                 return session.TryFinish() ? NextAction.End : NextAction.Wait;
             case RequestPath.Intercept:
                 session.Lease.PlannedSteps = plan.Steps;
@@ -300,7 +296,9 @@ internal static partial class ClientLoop
         return plan;
     }
 
-    /// <summary>Plans a request in a pipeline. False if it has to wait until its server has answered the others.</summary>
+    /// <summary>
+    /// Plans a request in a pipeline. False if it has to wait until its server has answered the others.
+    /// </summary>
     private static bool TryBeginPipelined(ClientSession session)
     {
         var (server, request) = (session.Lease.Server!, session.PeekRequest());
@@ -382,16 +380,11 @@ internal static partial class ClientLoop
     private static NextAction OnServerInSync(ClientSession session)
     {
         var server = session.Lease.Server!;
-        if (session.Lease.ParametersBeforeSync is { } before)
-            session.Lease.EndSharedTransaction(before);
-
-        if (session.Lease is { InlineProbe: not null, InlineProbeResult: null })
-            session.Lease.InlineProbe = null;
-
+        session.Lease.OnServerInSync();
         if (server.HasNewReports)
             ReportedParameters.ReconcileReports(session, server);
 
-        if (session.Lease.PipelinedProbe is not null)
+        if (session.Lease.Probes.Pipelined is not null)
             return NextAction.CaptureState;
 
         // The next step finds out where the responses to a failed COPY end.
@@ -432,7 +425,7 @@ internal static partial class ClientLoop
     {
         if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
             return false;
-        var needsCapture = session.StateTracker is { NeedsCapture: true } || session.Lease.PipelinedProbe is not null;
+        var needsCapture = session.StateTracker is { NeedsCapture: true } || session.Lease.Probes.Pipelined is not null;
         if (needsCapture && !await SessionStateCapture.RunAsync(session))
             return false;
         if (session.Lease.Server is null)
@@ -447,61 +440,11 @@ internal static partial class ClientLoop
     {
         if (!session.RetainsServer && !(mayHold && session.Lease.Sequences.TryHold(session, session.Lease.Server!)))
         {
-            ReleaseServer(session);
+            session.ReleaseServer();
             return;
         }
 
         session.StateTracker?.OnTransactionEnded();
-        session.BeginActivity(Activity.Idle);
-    }
-
-    /// <summary>The lease is over, and the client idle.</summary>
-    internal static void ReleaseServer(ClientSession session)
-    {
-        BecomeIdle(session);
-        session.ReadRouter?.OnLeaseEnded(session.Lease.Server!);
-        session.Lease.Return();
-    }
-
-    /// <summary>
-    /// Closes an unusable server that has nothing of the client's. The next request, which may have arrived already,
-    /// gets another one.
-    /// </summary>
-    internal static void DiscardServer(ClientSession session, string reason)
-    {
-        session.StateTracker?.TakePendingEffects();
-        session.ReadRouter?.OnLeaseEnded(session.Lease.Server!);
-        session.Lease.Discard(reason);
-        BecomeIdle(session);
-    }
-
-    /// <summary>
-    /// Ends the lease of a server that has no pending replies and has nothing of the client's but a transaction. The
-    /// next request gets another server, and does not wait for the rollback.
-    /// </summary>
-    internal static void RollBackAndRelease(ClientSession session)
-    {
-        if (session.Lease.Server!.Replies.IsInSync)
-        {
-            ReleaseServer(session);
-            return;
-        }
-
-        session.StateTracker?.TakePendingEffects();
-        session.ReadRouter?.OnLeaseEnded(session.Lease.Server!);
-        session.Lease.RollBack();
-        BecomeIdle(session);
-    }
-
-    private static void BecomeIdle(ClientSession session)
-    {
-        session.State = ClientState.Idle;
-        if (
-            session.MayNeedDisconnect
-            && !session.IsMovingTransaction
-            && session.Host.GetDisconnectReason(session) is { } stop
-        )
-            session.Stop(stop);
         session.BeginActivity(Activity.Idle);
     }
 }

@@ -7,8 +7,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// The path that most requests take: one statement that needs no feature of dcp, and a response that arrives whole. Both
-/// are forwarded in one piece. <see cref="Relay"/> handles any other response, message by message.
+/// The path that most requests take: one statement that needs no feature of dcp, and a response that arrives whole.
+/// Both are forwarded in one piece. <see cref="Relay"/> handles any other response, message by message.
 /// </summary>
 internal static class FastPath
 {
@@ -48,7 +48,7 @@ internal static class FastPath
     {
         var (lease, length) = (session.Lease, request.Length);
         ref readonly var analysis = ref request.Analysis;
-        session.RecordingRetry?.StopRecording();
+        session.Retry?.OnUnrecordedInput();
         if (request.Shape == RequestShape.Query)
         {
             lease.PrependedSync?.Send(server, request);
@@ -64,7 +64,7 @@ internal static class FastPath
         if (
             (!analysis.IsPlain || analysis.Details is not null)
             && session.StateTracker is { NeedsCapture: true } tracker
-            && lease.InlineProbe is null
+            && lease.Probes.Inline is null
             && EndsTransaction(server, analysis, tracker)
         )
             SessionStateCapture.SendProbeAfterRequest(session, server);
@@ -149,7 +149,7 @@ internal static class FastPath
             return false;
 
         var input = server.Connection!.Input;
-        var length = session.Lease.InlineProbe is null
+        var length = session.Lease.Probes.Inline is null
             ? WriteResponse(session, server.Replies, input)
             : WriteResponseWithoutProbe(session, server.Replies, input);
         if (length == 0)
@@ -189,7 +189,7 @@ internal static class FastPath
         if (probeLength == 0 || !IsResponseEnd(session, input[(responseLength + probeLength)..]))
             return 0;
 
-        session.Lease.InlineProbeResult = new StateProbeResult(ParseRows(input.Slice(responseLength, probeLength)));
+        session.Lease.Probes.OnInlineResult(new StateProbeResult(ParseRows(input.Slice(responseLength, probeLength))));
         session.Connection.Write(input[..responseLength]);
         session.Connection.Write(input.Slice(responseLength + probeLength, ReadyLength));
         session.Counters.Sent += responseLength + ReadyLength;
@@ -199,7 +199,7 @@ internal static class FastPath
     /// <summary>A ReadyForQuery without a failure, followed only by the response to one of dcp's probes.</summary>
     private static bool IsResponseEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
         rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
-        && (rest.Length == ReadyLength || session.Lease.PipelinedProbe is not null);
+        && (rest.Length == ReadyLength || session.Lease.Probes.Pipelined is not null);
 
     private static List<string?[]> ParseRows(ReadOnlySpan<byte> response)
     {

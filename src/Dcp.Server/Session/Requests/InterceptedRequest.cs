@@ -25,8 +25,8 @@ internal static class InterceptedRequest
         | RequestSteps.Rewrite;
 
     /// <summary>
-    /// Runs the next request, or one of the steps before it. InSync, InTransaction: the request is answered. NeedServer,
-    /// NextRequest: it is still in the input, and has to be planned again.
+    /// Runs the next request, or one of the steps before it. InSync, InTransaction: the request is answered.
+    /// NeedServer, NextRequest: it is still in the input, and has to be planned again.
     /// </summary>
     internal static async Task<RelayResult> RunAsync(ClientSession session, RequestSteps steps)
     {
@@ -52,7 +52,7 @@ internal static class InterceptedRequest
         if (Has(steps, RequestSteps.ShowStatements))
             return ToResult(await PreparedStatementsView.PrepareAsync(session, server));
 
-        lease.Path = RequestPath.Intercept;
+        lease.ChangePath(RequestPath.Intercept);
         session.ReadRouter?.ClearRelayed();
         PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
         RelayResult result;
@@ -84,13 +84,13 @@ internal static class InterceptedRequest
     internal static bool MustJoin(ClientSession session, ServerConnection server) =>
         session.StartupDefaults is { HasPendingReset: true }
         && server.Replies.IsBusy
-        && session.Lease is { PipelinedProbe: null, InlineProbe: null, ParametersBeforeSync: null }
+        && session.Lease is { Probes.HasAny: false, ParametersBeforeSync: null }
         && session.ReadRouter is not { IsRelaying: true };
 
     internal static async Task<RelayResult> JoinAsync(ClientSession session)
     {
         var server = session.Lease.Server!;
-        session.Lease.Path = RequestPath.Intercept;
+        session.Lease.ChangePath(RequestPath.Intercept);
         session.ToServer.BeginIntercepted(isSent: true);
         return await FinishAsync(session, server, await RelayAsync(session, server, retry: null));
     }
@@ -102,7 +102,7 @@ internal static class InterceptedRequest
         RelayResult result
     )
     {
-        session.Lease.Path = RequestPath.Relay;
+        session.Lease.ChangePath(RequestPath.Relay);
         session.StartupDefaults?.HasPendingReset = false;
         if (result != RelayResult.ResponseComplete)
             return result;
@@ -150,8 +150,8 @@ internal static class InterceptedRequest
     }
 
     /// <summary>
-    /// Relays one request up to its end, of which the client is not told yet. NextRequest: the request has failed, and is
-    /// back in the input.
+    /// Relays one request up to its end, of which the client is not told yet. NextRequest: the request has failed, and
+    /// is back in the input.
     /// </summary>
     private static async Task<RelayResult> RelayAsync(
         ClientSession session,

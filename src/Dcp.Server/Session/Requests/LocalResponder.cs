@@ -26,8 +26,8 @@ internal static class LocalResponder
         Acknowledge(session, request, returnsRows: analysis.Steps is [{ Kind: StepKind.UnlockAll }, ..]);
         RunSteps(session, analysis, hasDescribe: request.Shape == RequestShape.Query || request.HasDescribe, format);
         ReportedParameters.SendChanges(session, ComputeReported(session, result));
-        session.Overrides = result;
-        session.RequestedAt = session.Reactor.Now;
+        session.OnOverridesChanged(result);
+        session.OnRequest();
         Complete(session, request, before);
         return true;
     }
@@ -174,7 +174,7 @@ internal static class LocalResponder
         {
             if (step.Kind is StepKind.DiscardAll or StepKind.DeallocateAll)
             {
-                session.SqlPrepared = SqlPreparedStatements.Empty;
+                session.OnSqlPrepared(SqlPreparedStatements.Empty);
                 session.ActiveStatements?.ClientStatements.Clear();
             }
 

@@ -1,6 +1,6 @@
 namespace Dcp.Server.Session;
 
-/// <summary>What dcp does around a request, in this order. All but the last need it to be intercepted.</summary>
+/// <summary>dcp's actions around a request, in their order. All but the last need it to be intercepted.</summary>
 [Flags]
 internal enum RequestSteps : ushort
 {

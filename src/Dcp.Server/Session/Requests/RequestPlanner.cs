@@ -100,7 +100,7 @@ internal static class RequestPlanner
         ref readonly var analysis = ref request.Analysis;
         var steps = RequestSteps.None;
         if (
-            server is { HasUsedTempTables: true, Replies.IsInSync: true }
+            server is { Residue.HasUsedTempTables: true, Replies.IsInSync: true }
             && session.Lease.IsUnused
             && SetsTempBuffers(analysis)
         )

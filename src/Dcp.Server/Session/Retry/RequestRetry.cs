@@ -96,6 +96,9 @@ internal sealed class RequestRetry(ClientSession session)
     /// </summary>
     internal bool IsBuffering { get; private set; }
 
+    /// <summary>All requests of the present transaction are recorded, so it may run again.</summary>
+    internal bool IsRecording { get; private set; }
+
     /// <summary>A pause between two runs. Meanwhile the client keeps the server, which has nothing to do.</summary>
     internal bool IsBackingOff { get; private set; }
 
@@ -120,7 +123,7 @@ internal sealed class RequestRetry(ClientSession session)
         }
 
         (_sentBytes, IsBuffering) = (0, true);
-        session.RecordingRetry = IsPossible(RetryReasons.TransactionConflict) ? this : null;
+        IsRecording = IsPossible(RetryReasons.TransactionConflict);
         _livenessProbe.Begin(server, IsPossible(RetryReasons.ClosedWhileIdle));
         return true;
     }
@@ -199,7 +202,7 @@ internal sealed class RequestRetry(ClientSession session)
             case RetryReasons.ClosedWhileIdle:
                 return RetryUnstarted(server, "closed while idle: retrying on another connection");
             case RetryReasons.NodeDraining:
-                server.HasSentShutdown = true;
+                server.OnError(isShutdown: true);
                 return RetryUnstarted(server, "node is draining: retrying on another connection");
             case RetryReasons.StandbyRejected:
                 return RetryOnPrimary(server);
@@ -219,15 +222,22 @@ internal sealed class RequestRetry(ClientSession session)
     {
         _livenessProbe.End();
         _isRequeued = IsBuffering = false;
-        if (session.RecordingRetry is null)
+        if (!IsRecording)
             _requests.Clear();
     }
 
     /// <summary>Drops the record, because the server received something that is not in it.</summary>
     internal void StopRecording()
     {
-        session.RecordingRetry = null;
+        IsRecording = false;
         End();
+    }
+
+    /// <summary>Records that the server has received input that was not intercepted.</summary>
+    internal void OnUnrecordedInput()
+    {
+        if (IsRecording)
+            StopRecording();
     }
 
     /// <summary>Frees everything at the end of the session.</summary>
@@ -276,7 +286,7 @@ internal sealed class RequestRetry(ClientSession session)
             return reason;
         if (canSwitchServer)
             return PrimaryFallback.IsRequired(server, response) ? RetryReasons.StandbyRejected : RetryReasons.None;
-        PrimaryFallback.RecordResponse(session.ReadRouter!, response);
+        PrimaryFallback.RecordResponse(session, response);
         return RetryReasons.None;
     }
 
@@ -321,7 +331,7 @@ internal sealed class RequestRetry(ClientSession session)
         if (response is { IsComplete: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle })
             _requests.CompleteCurrent(hash);
         else
-            session.RecordingRetry = null;
+            IsRecording = false;
     }
 
     /// <summary>
@@ -340,7 +350,7 @@ internal sealed class RequestRetry(ClientSession session)
     {
         Requeue();
         session.Counters.RequestRetries++;
-        ClientLoop.DiscardServer(session, reason);
+        session.DiscardServer(reason);
         return RelayResult.NeedServer;
     }
 
@@ -349,12 +359,12 @@ internal sealed class RequestRetry(ClientSession session)
     {
         var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
         PrimaryFallback.RouteToPrimary(session, server, _requests.Current, _error);
-        TransactionReplay.ForgetPrepared(session, null, _requests.Current);
+        RepeatedRequest.ForgetPrepared(session, null, _requests.Current);
         Requeue();
         if (isReusable)
-            ClientLoop.RollBackAndRelease(session);
+            session.RollBackAndRelease();
         else
-            ClientLoop.DiscardServer(session, "standby did not complete a read");
+            session.DiscardServer("standby did not complete a read");
         return RelayResult.NeedServer;
     }
 
@@ -377,7 +387,7 @@ internal sealed class RequestRetry(ClientSession session)
 
         clientStatement.Statement.IsRetired = true;
         clientStatement.Statement = statements.Scope.Intern(clientStatement.Statement.Body);
-        TransactionReplay.ForgetPrepared(session, server, _requests.Current);
+        RepeatedRequest.ForgetPrepared(session, server, _requests.Current);
     }
 
     /// <summary>
@@ -403,14 +413,14 @@ internal sealed class RequestRetry(ClientSession session)
                 return null;
             if (canSwitchServer && ShouldSwitchServer(server))
             {
-                TransactionReplay.ForgetPrepared(session, null, _requests.Current);
+                RepeatedRequest.ForgetPrepared(session, null, _requests.Current);
                 return RetryOnAnotherServer(server.CloseReason ?? "server closed the connection");
             }
 
             switch (await TransactionReplay.RunAsync(session, server, _requests, _hash))
             {
                 case TransactionReplay.Outcome.Same:
-                    TransactionReplay.ForgetPrepared(session, server, _requests.Current);
+                    RepeatedRequest.ForgetPrepared(session, server, _requests.Current);
                     Requeue();
                     return RelayResult.NextRequest;
                 case TransactionReplay.Outcome.Different:
@@ -457,7 +467,7 @@ internal sealed class RequestRetry(ClientSession session)
             BackendMessages.WriteParseComplete(session.Connection);
         BackendMessages.WriteErrorResponse(
             session.Connection,
-            session.Waiter.IsCancelRequested ? ClientLoop.CanceledError : _error!
+            session.Waiter.IsCancelRequested ? ClientSession.CanceledError : _error!
         );
         session.Waiter.IsCancelRequested = false;
         StopRecording();

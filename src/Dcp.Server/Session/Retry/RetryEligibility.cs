@@ -60,7 +60,7 @@ internal static class RetryEligibility
     /// The record of the transaction is complete up to this request, which depends on nothing but its text.
     /// </summary>
     private static bool IsTransactionRecorded(ClientSession session, ServerConnection server, ClientRequest request) =>
-        (server.Replies.Status == TransactionStatus.Idle || session.RecordingRetry is not null)
+        (server.Replies.Status == TransactionStatus.Idle || session.Retry is { IsRecording: true })
         && session.Subscription is null
         && !BackendPidRewriter.IsNeeded(server, request.Analysis);
 
@@ -100,8 +100,8 @@ internal static class RetryEligibility
     }
 
     /// <summary>
-    /// The request is a query, or Parse, Bind, Describe, Execute and Sync, for one statement that can run again after it
-    /// has failed as a whole. Unlike a procedure, it cannot end a transaction itself.
+    /// The request is a query, or Parse, Bind, Describe, Execute and Sync, for one statement that can run again after
+    /// it has failed as a whole. Unlike a procedure, it cannot end a transaction itself.
     /// </summary>
     private static bool IsRetriableStatement(ClientRequest request)
     {

@@ -36,7 +36,7 @@ internal static class TransactionReplay
         {
             var request = recorded.Get(i, out var expectedHash);
             var isQuery = request[0] == (byte)FrontendCode.Query;
-            ForgetPrepared(session, server, request);
+            RepeatedRequest.ForgetPrepared(session, server, request);
             session.PrependInput(request);
             session.ToServer.BeginIntercepted(QueryRewriter.TrySend(session, server));
             if (await SendAndReadAsync(session, server, isQuery, hash) is not { } response)
@@ -69,29 +69,6 @@ internal static class TransactionReplay
         }
 
         return server.CanRunQuery && server.Replies.Status == status;
-    }
-
-    /// <summary>
-    /// Forgets the statements that a request prepares by name, before it runs again. They have survived its failure,
-    /// and preparing them again would fail.
-    /// </summary>
-    /// <param name="server">The server that runs it again; null if that is another one.</param>
-    internal static void ForgetPrepared(ClientSession session, ServerConnection? server, ReadOnlySpan<byte> request)
-    {
-        for (MessageCursor messages = new(request); messages.TryRead(out var type, out var body); )
-        {
-            if (type != FrontendCode.Parse || !StatementHeader.TryRead(type, body, out var head) || head.Name.IsEmpty)
-                continue;
-            if (session.TrackedStatements is not { } statements)
-            {
-                if (server is not null)
-                    StatementAliases.SendClose(server, head.Name);
-            }
-            else if (statements.ClientStatements.Find(head.Name) is { IsDuplicated: false } clientStatement)
-            {
-                statements.ClientStatements.Remove(clientStatement);
-            }
-        }
     }
 
     /// <summary>Sends the next request, and consumes its response. Null if the session has ended.</summary>

@@ -58,7 +58,7 @@ internal sealed class PrependedSync
                 }
             && !session.Host.IsSuspended
             && IsFullySkippedOnError(session.PeekRequest())
-            && (server.DirtyState != DirtyState.All || (server.SqlPrepared.Count == 0 && server.Channels.IsEmpty))
+            && (server.Residue.Dirty != DirtyState.All || (server.SqlPrepared.Count == 0 && server.Channels.IsEmpty))
             && server.SqlPrepared.CanServe(session.SqlPrepared)
             && !SessionSync.LacksCustomSettings(session, server)
             && !MayBeRejected(server.Pool, desired)
@@ -83,7 +83,7 @@ internal sealed class PrependedSync
         var steps = s_steps ??= [];
         PlanSteps(server, steps);
         _session.Counters.Restores += desired.Matches(before) ? 0 : 1;
-        var causesReports = (server.DirtyState & DirtyState.Settings) != 0;
+        var causesReports = (server.Residue.Dirty & DirtyState.Settings) != 0;
         foreach (var (sql, name, _, _) in steps)
         {
             causesReports |= name is null
@@ -97,7 +97,7 @@ internal sealed class PrependedSync
         // A function may have deallocated dcp's own statement, and another user may have replaced it. Nor may
         // pg_prepared_statements show it.
         var canCacheStatement =
-            (server.DirtyState & DirtyState.Settings) == 0
+            (server.Residue.Dirty & DirtyState.Settings) == 0
             && (request.Analysis.AllEffects & StateEffects.ReadsPreparedList) == 0
             && _session.Host.Settings.MaxPreparedStatements > 0;
         var sharesTransaction = canShareTransaction && !causesReports;
@@ -110,17 +110,19 @@ internal sealed class PrependedSync
         if (SignedIdentity.GetOrCreate(_session, server) is { } identity)
         {
             identity.Write(server);
-            server.PendingPrependedResponses++;
+            server.OnStatementPrepended();
         }
 
         if (!sharesTransaction)
             Write(server, new("COMMIT"));
+        else
+            _session.Lease.ShareTransaction(before);
 
-        _session.Lease.ParametersBeforeSync = sharesTransaction ? before : null;
-        server.AwaitsParameterStatus |= causesReports;
+        if (causesReports)
+            server.HoldReports();
         server.OnSettingsRestored(desired, steps);
         server.Statements.InvalidateUnnamed();
-        server.DirtyState = DirtyState.None;
+        server.Residue.OnReset();
         steps.Clear();
     }
 
@@ -215,19 +217,19 @@ internal sealed class PrependedSync
     private void PlanSteps(ServerConnection server, List<RestoreStep> steps)
     {
         var current = server.Overrides;
-        if (server.DirtyState == DirtyState.All)
+        if (server.Residue.Dirty == DirtyState.All)
         {
             foreach (var sql in ServerReset.CrossUserStatements)
                 steps.Add(new(sql));
 
-            server.SequenceOwnerId = _session.Id;
+            server.Residue.OnSequencesDiscarded(_session.Id);
             current = ParameterValues.Empty;
         }
 
-        if ((server.DirtyState & DirtyState.Sequences) != 0)
+        if ((server.Residue.Dirty & DirtyState.Sequences) != 0)
             steps.Add(new("DISCARD SEQUENCES"));
 
-        var resetsAll = (server.DirtyState & DirtyState.Settings) != 0;
+        var resetsAll = (server.Residue.Dirty & DirtyState.Settings) != 0;
         if (resetsAll)
             steps.Add(new(null, "seed", ServerReset.NewSeed()));
 
@@ -245,7 +247,7 @@ internal sealed class PrependedSync
     private static void Write(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
     {
         SettingsRestore.Write(server, step, canCacheStatement);
-        server.PendingPrependedResponses++;
+        server.OnStatementPrepended();
     }
 
     /// <summary>Gives the server up, and puts the request back into the input.</summary>
@@ -253,15 +255,15 @@ internal sealed class PrependedSync
     {
         var request = _request.AsSpan(0, Math.Min(SentBytes, _length));
         server.Replies.OnResponse(BackendCode.ErrorResponse);
-        TransactionReplay.ForgetPrepared(_session, null, request);
+        RepeatedRequest.ForgetPrepared(_session, null, request);
         _session.Retry?.StopRecording();
         _session.PrependInput(request);
-        _session.Lease.LostServerCount++;
-        ClientLoop.DiscardServer(_session, $"could not restore client settings: {error?.Message}");
+        _ = _session.Lease.TryCountLostServer();
+        _session.DiscardServer($"could not restore client settings: {error?.Message}");
 
         // The cancel request was meant for the client's own request, which no server has begun.
         if (_isCanceled && error?.SqlState == SqlState.QueryCanceled)
-            ClientLoop.RejectRequest(_session);
+            _session.RejectRequest();
 
         return RelayResult.NeedServer;
     }

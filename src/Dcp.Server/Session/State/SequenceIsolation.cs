@@ -35,7 +35,7 @@ internal struct SequenceIsolation
     /// <param name="sql">Empty if the text is unknown.</param>
     internal void OnWrite(ClientSession session, ServerConnection server, ReadOnlySpan<byte> sql)
     {
-        server.LastSequenceUserId = session.Id;
+        server.Residue.OnSequenceUsed(session.Id);
         if (session.Pool!.SequenceReaders is not { } readers || sql.IsEmpty)
             return;
 
@@ -106,11 +106,11 @@ internal struct SequenceIsolation
     {
         if (_lastServer != server && _lastServer is not null)
         {
-            server.SequenceOwnerId = ServerConnection.SeveralClients;
+            server.Residue.DisownSequences();
         }
         else if (_isDiscarded)
         {
-            server.DirtyState |= DirtyState.Sequences;
+            server.Residue.MarkDirty(DirtyState.Sequences);
             _isDiscarded = false;
         }
     }
@@ -121,7 +121,11 @@ internal struct SequenceIsolation
     /// </summary>
     internal static void Isolate(ClientSession session, ServerConnection server, SequenceReadPredictor readers)
     {
-        if (server.SequenceOwnerId == session.Id || !server.Dialect.CanDiscardSequences || session.StateTracker is null)
+        if (
+            server.Residue.SequenceOwnerId == session.Id
+            || !server.Dialect.CanDiscardSequences
+            || session.StateTracker is null
+        )
             return;
 
         if (
@@ -130,8 +134,8 @@ internal struct SequenceIsolation
             && readers.ExpectsRead(SequenceReadPredictor.GetKey(request.Sql))
         )
         {
-            server.DirtyState |= DirtyState.Sequences;
-            server.SequenceOwnerId = session.Id;
+            server.Residue.MarkDirty(DirtyState.Sequences);
+            server.Residue.OnSequencesDiscarded(session.Id);
         }
     }
 
@@ -143,7 +147,7 @@ internal struct SequenceIsolation
         && (tracker.AddPreparedEffects(effects) & StateEffects.ReadsCurrval) != 0
         && server.Replies.Status != TransactionStatus.Failed
         && !(server == _lastServer && IsLastWriter(session))
-        && (server.SequenceOwnerId != session.Id || CanReturnToLastServer(session, server));
+        && (server.Residue.SequenceOwnerId != session.Id || CanReturnToLastServer(session, server));
 
     /// <summary>
     /// Returns to the server with the client's numbers, or makes this one forget those of others. NextRequest: the
@@ -157,20 +161,21 @@ internal struct SequenceIsolation
         {
             await (sequences._pendingReturn ?? Task.CompletedTask);
             session.Waiter.PreferredServerId = sequences._lastServer!.Id;
-            ClientLoop.ReleaseServer(session);
+            session.ReleaseServer();
             return RelayResult.NeedServer;
         }
 
         if (await ServerQuery.RunAsync(server, "DISCARD SEQUENCES") is not { } error)
         {
             session.Lease.MarkUsed();
-            (server.SequenceOwnerId, server.LastSequenceUserId) = (session.Id, 0);
+            server.Residue.OnSequencesDiscarded(session.Id);
+            server.Residue.OnSequenceUsed(clientId: 0);
             return RelayResult.NextRequest;
         }
 
         if (session.Lease.NeedsLivenessProbe && !server.Connection!.IsAlive)
         {
-            ClientLoop.DiscardServer(session, error.Message);
+            session.DiscardServer(error.Message);
             return RelayResult.NeedServer;
         }
 
@@ -198,7 +203,7 @@ internal struct SequenceIsolation
 
     /// <summary>No other client has written on the server of the client's last write.</summary>
     private readonly bool IsLastWriter(ClientSession session) =>
-        !_isDiscarded && _lastServer?.LastSequenceUserId == session.Id;
+        !_isDiscarded && _lastServer?.Residue.LastSequenceUserId == session.Id;
 
     /// <summary>
     /// The client can exchange this server for the one with its numbers. It tries once for each write.

@@ -29,7 +29,7 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
         && session.Pool!.Settings.MigratesSessions
         && session.RetainsServer
         && server is { Dialect.CanMigrateSessions: true, IsUsable: true, DedicatedStartup: null }
-        && !ReferenceEquals(session.UnmigratableServer, server);
+        && session.Lease.CanMigrate;
 
     /// <summary>
     /// Reads the session and leaves the server. If the session cannot be read (a temporary table, an open cursor), the
@@ -58,14 +58,14 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
         {
             session.Migration = new SessionMigration(state, isRestricted);
             session.Counters.SessionsMigrated++;
-            ClientLoop.DiscardServer(session, $"{reason}: migrating the client's session");
+            session.DiscardServer($"{reason}: migrating the client's session");
             return true;
         }
 
         // A late cancel request says nothing about the session.
         if (result.Error?.SqlState != SqlState.QueryCanceled)
         {
-            session.UnmigratableServer = server;
+            session.Lease.OnMigrationFailed();
             session.Counters.MigrationsFailed++;
             session.Host.Log.SessionMigrationFailed(session.LogName, result.Error?.Message ?? "session is too large");
         }
@@ -94,15 +94,14 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
         {
             session.Migration = null;
             session.Lease.MarkUsed();
-            (server.Overrides, server.SqlPrepared) = (session.Overrides, session.SqlPrepared);
-            (server.Reported, server.RoleSetAt) = (session.Reported, LogicalClock.Next());
+            server.OnSessionImported(session.Overrides, session.Reported, session.SqlPrepared);
             return true;
         }
 
         var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
-        if (!isLost || ++session.Lease.LostServerCount >= Lease.MaxLostServers)
+        if (!isLost || !session.Lease.TryCountLostServer())
             return session.Lease.Fail("could not restore a migrated session", error);
-        ClientLoop.DiscardServer(session, error?.Message ?? ServerConnection.CrashedMessage);
+        session.DiscardServer(error?.Message ?? ServerConnection.CrashedMessage);
         return true;
     }
 }

@@ -40,7 +40,7 @@ internal static class SessionStateCapture
         if (plan is { Probe: { } probe, IsProbePrepared: true } && server.Statements.TryTouch(probe.Statement))
         {
             ServerQuery.WriteExecution(server, probe.Statement);
-            session.Lease.PipelinedProbe = probe;
+            session.Lease.Probes.OnPipelined(probe);
         }
     }
 
@@ -66,7 +66,7 @@ internal static class SessionStateCapture
         FrontendMessages.WriteExecute(server.Connection!, ""u8);
         server.Replies.OnSent(new PendingRequest { Request = Request.Bind, IsInternal = true });
         server.Replies.OnSent(new PendingRequest { Request = Request.Execute, IsInternal = true });
-        session.Lease.InlineProbe = probe;
+        session.Lease.Probes.OnInline(probe);
     }
 
     /// <summary>Captures the state. False if the session has ended; the server is then closed.</summary>
@@ -141,14 +141,14 @@ internal static class SessionStateCapture
                 ? server.Statements.Oldest
                 : null;
 
-        if (session.Lease.TakeInlineResult(plan.Probe) is { } inlineResult)
+        if (session.Lease.Probes.TakeInlineResult(plan.Probe) is { } inlineResult)
         {
             session.Counters.StateProbes++;
             tracker.Cost?.RecordProbe();
             return (plan, inlineResult, null);
         }
 
-        if (plan.Probe is null && session.Lease.PipelinedProbe is null && session.Subscription is null)
+        if (plan.Probe is null && session.Lease.Probes.Pipelined is null && session.Subscription is null)
             return (plan, new StateProbeResult([]), null);
 
         server.OnNotification = NotificationRelay.CreateReader(session, mayBeNewChannel: true);
@@ -210,10 +210,7 @@ internal static class SessionStateCapture
         if (server.Pool.Database.Config.Identity.Setting is { } identitySetting)
             overrides = overrides.Without(identitySetting);
 
-        server.Overrides = overrides;
-        if (server.HasNewReports)
-            server.UpdateDefaultsFromReports();
-
+        server.OnOverridesCaptured(overrides);
         if (result.SettingsHash is { } hash)
             server.Pool.SettingsProbeCache.AddHash(session.StateTracker!.Cause, hash, overrides);
 
@@ -332,8 +329,7 @@ internal static class SessionStateCapture
     )
     {
         // The request may have failed, which changes the probe.
-        var pipelined = session.Lease.PipelinedProbe;
-        session.Lease.PipelinedProbe = null;
+        var pipelined = session.Lease.Probes.TakePipelined();
         var result = pipelined is null ? null : await ServerQuery.QueryAsync(server, pipelined.Statement, isSent: true);
         if (plan.Probe is not { } probe || (result is not null && !server.CanRunQuery))
             return (new StateProbeResult([]), server.CanRunQuery ? null : result?.Error);
@@ -401,13 +397,13 @@ internal static class SessionStateCapture
         var isNewRole = !overrides
             .Where(ParameterValues.IsRole)
             .Matches(session.Overrides.Where(ParameterValues.IsRole));
-        if (isNewRole || tracker.PendingSettings is { ChangesRole: true })
-            session.RoleChosenAt = overrides.HasRole ? LogicalClock.Next() : 0;
-
+        session.OnOverridesChanged(
+            overrides,
+            choosesRole: isNewRole || tracker.PendingSettings is { ChangesRole: true }
+        );
         if (isNewRole || tracker.PendingSettings is { HasSetRole: true })
-            server.RoleSetAt = LogicalClock.Next();
+            server.OnRoleChecked();
 
-        session.Overrides = overrides;
         ReportedParameters.SendChanges(session, reported, superuser);
         session.Connection.Flush();
     }
@@ -459,8 +455,8 @@ internal static class SessionStateCapture
         tracker.Pins = StateEffects.None;
         if (await ServerReset.RunAsync(server) is { } error)
             return session.Lease.Fail("session state could not be dropped", error);
-        (session.Overrides, tracker.UnrestorableSettings) = (session.LoginValues.Overrides, []);
-        session.SqlPrepared = SqlPreparedStatements.Empty;
+        tracker.UnrestorableSettings = [];
+        session.OnStateDiscarded();
         BackendMessages.WriteNoticeResponse(
             session.Connection,
             ErrorFields.Create(

@@ -131,7 +131,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
             // Its default has to be known before a RESET, because it cannot be queried within a transaction.
             if (SettingNames.IsUnlisted(name) && session.IsStateKnown)
-                session.DefinedCustomSettings |= session.Pool.Database.Schema.CustomSettings.GetBit(name);
+                session.DefineCustomSettings(session.Pool.Database.Schema.CustomSettings.GetBit(name));
         }
     }
 
@@ -237,7 +237,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             MayChangeRules = true;
 
         if ((effects & (StateEffects.TempObjects | StateEffects.Unknown)) != 0)
-            session.Lease.Server!.HasUsedTempTables = true;
+            session.Lease.Server!.Residue.OnTempTableUsed();
 
         if ((effects & StateEffects.ReadsCurrval) != 0)
             session.Lease.Sequences.OnCurrval(session, UsedSequence);

@@ -20,7 +20,11 @@ internal static class SessionSync
     /// </summary>
     internal static bool TryShareState(ClientSession session, ServerConnection server)
     {
-        if (server.DirtyState != DirtyState.None || server.Pool.Database.SignsIdentity || session.IsMovingTransaction)
+        if (
+            server.Residue.Dirty != DirtyState.None
+            || server.Pool.Database.SignsIdentity
+            || session.IsMovingTransaction
+        )
             return false;
         if (session.RoleChosenAt > server.RoleSetAt || LacksCustomSettings(session, server))
             return false;
@@ -36,13 +40,14 @@ internal static class SessionSync
             || !session.Channels.Matches(server.Channels)
         )
             return false;
-        session.Overrides = server.Overrides = ParameterValues.Canonicalize(session.Overrides, server.Overrides);
-        server.Channels = session.Channels;
+        server.ReplaceOverrides(ParameterValues.Canonicalize(session.Overrides, server.Overrides));
+        session.OnOverridesChanged(server.Overrides);
+        server.OnListening(session.Channels);
         return true;
     }
 
     /// <summary>The client has used custom settings that may not be defined on this server.</summary>
-    internal static bool LacksCustomSettings(ClientSession session, ServerConnection server) =>
+    internal static bool LacksCustomSettings(SessionVariables session, ServerConnection server) =>
         (session.DefinedCustomSettings & ~server.DefinedCustomSettings) != 0;
 
     /// <summary>
@@ -53,7 +58,7 @@ internal static class SessionSync
     {
         var server = session.Lease.Server!;
         session.Lease.PrependedSync?.End();
-        if (server.DirtyState != DirtyState.None && await ResetServerAsync(session, server) is { } isAlive)
+        if (server.Residue.Dirty != DirtyState.None && await ResetServerAsync(session, server) is { } isAlive)
             return isAlive;
 
         if (session.Migration is { } migration)
@@ -68,7 +73,7 @@ internal static class SessionSync
 
         if (error is not null || !server.CanRunQuery)
             return HandleFailure(session, server, error, failedStep);
-        session.Lease.LostServerCount = 0;
+        session.Lease.OnServerResponded();
         if (!server.SqlPrepared.CanServe(session.SqlPrepared))
         {
             error = await RestoreSqlPreparedAsync(session, server);
@@ -81,7 +86,7 @@ internal static class SessionSync
             error = await ServerQuery.RunAsync(server, server.Channels.GetSyncSql(session.Channels));
             if (error is not null)
                 return session.Lease.Fail("could not listen on a client's channels", error);
-            server.Channels = session.Channels;
+            server.OnListening(session.Channels);
         }
 
         if (session.ReadRouter is { MovedTransaction: { } moved })
@@ -135,7 +140,7 @@ internal static class SessionSync
         if (error is not null)
             return (error, failedStep);
 
-        session.Overrides = server.Overrides;
+        session.OnOverridesChanged(server.Overrides);
         if (LacksCustomSettings(session, server) && server.Replies.Status == TransactionStatus.Idle)
         {
             foreach (
@@ -145,10 +150,11 @@ internal static class SessionSync
             )
                 await server.Defaults.DefineAsync(name);
 
-            server.DefinedCustomSettings |= session.DefinedCustomSettings;
+            server.OnCustomSettingsDefined(session.DefinedCustomSettings);
         }
 
-        server.AwaitsParameterStatus |= !ReferenceEquals(session.Reported, server.Reported);
+        if (!ReferenceEquals(session.Reported, server.Reported))
+            server.HoldReports();
         return (null, null);
     }
 
@@ -171,11 +177,7 @@ internal static class SessionSync
         if (pool.RejectedSettings.Count < MaxRejected)
             pool.RejectedSettings = pool.RejectedSettings.With(name, session.Overrides[name]!);
 
-        if (session.LoginValues.Overrides[name] == session.Overrides[name])
-            session.LoginValues = session.LoginValues with { Overrides = session.LoginValues.Overrides.Without(name) };
-
-        session.Overrides = session.Overrides.Without(name);
-        session.DefinedCustomSettings &= ~pool.Database.Schema.CustomSettings.GetBit(name);
+        session.DropSetting(name, pool.Database.Schema.CustomSettings.GetBit(name));
         if (!session.Waiter.IsInLogin)
             BackendMessages.WriteNoticeResponse(
                 session.Connection,
@@ -188,7 +190,7 @@ internal static class SessionSync
     /// </summary>
     private static async Task<bool?> ResetServerAsync(ClientSession session, ServerConnection server)
     {
-        var keepsSequences = (server.DirtyState & DirtyState.Sequences) == 0;
+        var keepsSequences = (server.Residue.Dirty & DirtyState.Sequences) == 0;
         if (await ServerReset.RunAsync(server, keepsSequences) is not { } error)
         {
             server.Link(session.Id, session.RequestedAt);
@@ -215,7 +217,7 @@ internal static class SessionSync
         {
             // The cancel request was meant for the client's own request, which no server has begun.
             lease.Discard(reason);
-            ClientLoop.RejectRequest(session);
+            session.RejectRequest();
             return true;
         }
 
@@ -225,7 +227,7 @@ internal static class SessionSync
             failedStep is { Sql: not null }
             || (
                 failedStep?.Name is { } name
-                && server.HasUsedTempTables
+                && server.Residue.HasUsedTempTables
                 && SettingNames.AreEqual(name, SettingNames.TempBuffers)
             );
         return (
@@ -239,13 +241,13 @@ internal static class SessionSync
     /// <param name="isTainted">The server is alive, but earlier clients have made it useless for this one.</param>
     internal static bool TryAnotherServer(ClientSession session, string reason, bool isTainted)
     {
-        if (++session.Lease.LostServerCount >= (isTainted ? Lease.MaxTaintedServers : Lease.MaxLostServers))
+        if (!session.Lease.TryCountLostServer(isTainted))
             return false;
 
         if (session.Waiter.IsInLogin)
             session.Lease.Discard(reason);
         else
-            ClientLoop.DiscardServer(session, reason);
+            session.DiscardServer(reason);
 
         return true;
     }
@@ -254,7 +256,7 @@ internal static class SessionSync
     /// Makes the server prepare the statements that the client has prepared by SQL, each with the settings that it had
     /// then, and remove any others. A statement that cannot be prepared now is tried again with the next lease.
     /// </summary>
-    private static async Task<ErrorFields?> RestoreSqlPreparedAsync(ClientSession session, ServerConnection server)
+    private static async Task<ErrorFields?> RestoreSqlPreparedAsync(SessionVariables session, ServerConnection server)
     {
         if (await CloseSqlPreparedAsync(server, session.SqlPrepared) is { } error)
             return error;
@@ -287,8 +289,8 @@ internal static class SessionSync
                 );
         }
 
-        server.SqlPrepared = SqlPreparedStatements.From(prepared);
-        server.AwaitsParameterStatus = true;
+        server.OnSqlPrepared(SqlPreparedStatements.From(prepared));
+        server.HoldReports();
         return (await SettingsRestore.RunAsync(server, session.Overrides)).Error;
     }
 }

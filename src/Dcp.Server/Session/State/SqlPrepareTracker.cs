@@ -92,10 +92,8 @@ internal struct SqlPrepareTracker
                 clientTexts.Add(text);
         }
 
-        (session.SqlPrepared, server.SqlPrepared) = (
-            SqlPreparedStatements.From(clientTexts),
-            SqlPreparedStatements.From(serverTexts)
-        );
+        session.OnSqlPrepared(SqlPreparedStatements.From(clientTexts));
+        server.OnSqlPrepared(SqlPreparedStatements.From(serverTexts));
     }
 
     /// <summary>The parts of a text whose meaning depends on a setting; null for any.</summary>

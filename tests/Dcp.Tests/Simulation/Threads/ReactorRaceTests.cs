@@ -105,7 +105,7 @@ public sealed class ReactorRaceTests
         world.Run();
         MemoryTransport.RunInContext(other, () =>
         {
-            server.Channels = ChannelSet.From(["news"]);
+            server.OnListening(ChannelSet.From(["news"]));
             server.Pool.Return(server);
             server.Connection!.PrependInput(
                 MessageBytes.From(output => ServerMessages.WriteNotificationResponse(output, 1, "news", "one"))

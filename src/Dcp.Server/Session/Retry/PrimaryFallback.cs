@@ -19,8 +19,9 @@ internal static class PrimaryFallback
     /// Closes the server of a standby that is given up, if the primary can run its request instead. That then happens
     /// as after any loss of a standby. Called by the heartbeat.
     /// </summary>
-    internal static void OnHeartbeat(ClientSession session, ReadRouter router, ServerConnection server)
+    internal static void OnHeartbeat(ClientSession session, ServerConnection server)
     {
+        var router = session.ReadRouter!;
         if (server.CanRunQuery || !server.Connection!.IsAlive)
             return;
 
@@ -39,10 +40,10 @@ internal static class PrimaryFallback
     /// Records the response to a request in a transaction that cannot move. If standbys do not have what the client
     /// needs, its next transactions go to the primary.
     /// </summary>
-    internal static void RecordResponse(ReadRouter router, in BufferedResponse response)
+    internal static void RecordResponse(ClientSession session, in BufferedResponse response)
     {
         if (response.Error is { } error && GetReason(error) == RouteReason.Rejected && !IsReadOnlyViolation(error))
-            router.UsePrimary();
+            session.ReadRouter!.UsePrimary();
     }
 
     /// <summary>Sends the request to the primary. If a standby has refused it, similar ones go there at once.</summary>

@@ -45,17 +45,15 @@ internal static class ReplicationRelay
 
     private static void Link(ClientSession session, ServerConnection server)
     {
-        session.State = ClientState.Active;
+        session.BecomeActive(server);
         session.BeginActivity(Activity.None);
-        session.Lease.Begin(server);
     }
 
     private static async Task<ServerConnection?> AcquireServerAsync(ClientSession session)
     {
         var waiter = session.Waiter;
         waiter.DedicatedStartup = session.Identity.StartupParameters;
-        session.State = ClientState.Waiting;
-        QueueTimeouts.Begin(session);
+        session.BecomeWaiting();
         session.Pool!.RentDedicated(waiter);
         while (waiter.Server is null)
         {

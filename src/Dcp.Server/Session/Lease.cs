@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
@@ -25,7 +24,7 @@ internal sealed class Lease(ClientSession session)
     /// <summary>
     /// The same for servers that earlier clients have made useless for it, which a whole pool may be.
     /// </summary>
-    internal const int MaxTaintedServers = 100;
+    private const int MaxTaintedServers = 100;
 
     /// <summary>
     /// A server that was idle for this part of a second may have ended unnoticed. A server in steady use is not
@@ -39,9 +38,24 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     private const int HandoffIdleThresholdDivisor = 4;
 
+    private enum ServerUse : byte
+    {
+        /// <summary>The server has answered something in this lease, or there is none.</summary>
+        Used,
+
+        /// <summary>The server has come from the pool, and has received nothing since.</summary>
+        Unused,
+
+        /// <summary>
+        /// The same after it was idle, so it may have ended unnoticed (idle_session_timeout, a restart).
+        /// </summary>
+        UnusedAfterIdle,
+    }
+
     private long _queryStartedAt;
     private long _queryRequestedAt;
-    private bool _wasIdle;
+    private ServerUse _use;
+    private bool _hasFailedSinceSync;
     private bool _isQueryRunning;
     private PrependedSync? _prependedSync;
 
@@ -50,6 +64,8 @@ internal sealed class Lease(ClientSession session)
 
     /// <summary>Decides whether the running statements may be canceled if the client disconnects.</summary>
     internal PendingCommit PendingCommit;
+
+    internal PendingProbes Probes;
 
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
@@ -74,20 +90,18 @@ internal sealed class Lease(ClientSession session)
     internal bool AwaitsNotification { get; set; }
 
     /// <summary>The path of the request that the server runs. Only the relay handles several at once.</summary>
-    internal RequestPath Path { get; set; }
+    internal RequestPath Path { get; private set; }
 
     /// <summary>The steps of the request that is intercepted next.</summary>
     internal RequestSteps PlannedSteps { get; set; }
 
     internal bool IsIntercepting => Path == RequestPath.Intercept;
 
-    /// <summary>The server has come from the pool, and has received nothing since.</summary>
-    internal bool IsUnused { get; private set; }
+    /// <inheritdoc cref="ServerUse.Unused"/>
+    internal bool IsUnused => _use != ServerUse.Used;
 
-    /// <summary>
-    /// The server is unused and was idle before, so it may have ended unnoticed (idle_session_timeout, a restart).
-    /// </summary>
-    internal bool NeedsLivenessProbe => IsUnused && _wasIdle;
+    /// <inheritdoc cref="ServerUse.UnusedAfterIdle"/>
+    internal bool NeedsLivenessProbe => _use == ServerUse.UnusedAfterIdle;
 
     /// <summary>
     /// The statements before the lease's first request, until they are answered; otherwise null.
@@ -98,35 +112,23 @@ internal sealed class Lease(ClientSession session)
     /// The server's overrides before a prepended sync that shares the transaction of the present request; otherwise
     /// null.
     /// </summary>
-    internal ParameterValues? ParametersBeforeSync { get; set; }
-
-    /// <summary>A request has failed since that prepended sync.</summary>
-    internal bool HasFailedSinceSync { get; set; }
+    internal ParameterValues? ParametersBeforeSync { get; private set; }
 
     /// <summary>The client's next request has to wait until the present one is answered, with all around it.</summary>
     internal bool BlocksNextRequest =>
         PrependedSync is { IsSent: true, SentBytes: > 0 }
-        || PipelinedProbe is not null
-        || InlineProbe is not null
+        || Probes.HasAny
         || ParametersBeforeSync is not null
         || Server!.Replies.IsResynchronizing;
-
-    /// <summary>The probe that was sent behind the present request; null if there is none.</summary>
-    internal StateProbe? PipelinedProbe { get; set; }
-
-    /// <summary>The probe that was sent within the present request; null if there is none.</summary>
-    internal StateProbe? InlineProbe { get; set; }
-
-    /// <summary>
-    /// Its response, if that has arrived in one piece with the client's. Otherwise it is asked again.
-    /// </summary>
-    internal StateProbeResult? InlineProbeResult { get; set; }
 
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
     internal StatementTimer? StatementTimer { get; set; }
 
     /// <summary>The number of servers lost in a row before they received anything of the client.</summary>
-    internal int LostServerCount { get; set; }
+    internal int LostServerCount { get; private set; }
+
+    /// <summary>False once the server has failed to export the client's session.</summary>
+    internal bool CanMigrate { get; private set; }
 
     /// <summary>A number that changes with each response, in all leases of the client.</summary>
     internal int RequestNumber { get; private set; }
@@ -134,12 +136,14 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Begins a lease with this server.</summary>
     internal void Begin(ServerConnection server)
     {
-        Debug.Assert(Server is null, "a client has one server at a time");
-        Server = server;
+        if (Server is not null)
+            throw new InvalidOperationException("A client has one server at a time.");
+
+        (Server, CanMigrate) = (server, true);
         PendingCommit = default;
         StartedAt = session.Reactor.Now;
         server.Owner = session.Signal;
-        if (server.SequenceOwnerId == session.Id)
+        if (server.Residue.SequenceOwnerId == session.Id)
             Sequences.OnServerLinked(server);
 
         server.Link(session.Id, session.RequestedAt);
@@ -148,32 +152,48 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Lets the lease's first request bring the client's settings to the server.</summary>
     internal void SchedulePrependedSync() => PrependedSync = _prependedSync ??= new PrependedSync(session);
 
-    /// <summary>
-    /// Begins a lease with a server from the pool, not with one that came with the client from another process.
-    /// </summary>
-    internal void BeginFromPool(ServerConnection server)
+    /// <summary>Records that the new server is from the pool, and not from another process.</summary>
+    internal void OnRented()
     {
-        Begin(server);
+        var server = Server!;
         if (session.ToClient.IsReportedStandby && server.InRecovery == false)
             ReportedParameters.ReportPromotion(session);
-        IsUnused = true;
         var divisor =
             server.HasServed && server.IdleSince < server.QuietSince
                 ? HandoffIdleThresholdDivisor
                 : IdleThresholdDivisor;
-        _wasIdle = (StartedAt - server.QuietSince) * divisor >= session.Reactor.Clock.TimestampFrequency;
+        var wasIdle = (StartedAt - server.QuietSince) * divisor >= session.Reactor.Clock.TimestampFrequency;
+        _use = wasIdle ? ServerUse.UnusedAfterIdle : ServerUse.Unused;
+        server.HasServed = true;
     }
 
-    /// <summary>Ends the probe within the last request. Returns its response if it is one to this probe.</summary>
-    internal StateProbeResult? TakeInlineResult(StateProbe? probe)
+    /// <summary>Changes between the relay and one of the two other paths, which run one request at a time.</summary>
+    internal void ChangePath(RequestPath path)
     {
-        var result = ReferenceEquals(probe, InlineProbe) ? InlineProbeResult : null;
-        (InlineProbe, InlineProbeResult) = (null, null);
-        return result;
+        if (path != RequestPath.Relay && (Path != RequestPath.Relay || Server is null))
+            throw new InvalidOperationException("A request must end before the next one leaves the relay.");
+
+        Path = path;
     }
+
+    /// <summary>
+    /// Counts a server that has received nothing of the client. False if there were too many in a row.
+    /// </summary>
+    /// <param name="isTainted">The server is alive, but earlier clients have made it useless for this one.</param>
+    internal bool TryCountLostServer(bool isTainted = false) =>
+        ++LostServerCount < (isTainted ? MaxTaintedServers : MaxLostServers);
+
+    internal void OnServerResponded() => LostServerCount = 0;
+
+    internal void OnMigrationFailed() => CanMigrate = false;
+
+    /// <summary>Records a prepended sync that shares the transaction of the client's request.</summary>
+    internal void ShareTransaction(ParameterValues before) => ParametersBeforeSync = before;
+
+    internal void OnRequestFailed() => _hasFailedSinceSync |= ParametersBeforeSync is not null;
 
     /// <summary>Records that the server has answered one of dcp's own queries.</summary>
-    internal void MarkUsed() => IsUnused = false;
+    internal void MarkUsed() => _use = ServerUse.Used;
 
     /// <summary>
     /// Gives the server back. If the client may have left state there, the server is reset before its next client. A
@@ -191,7 +211,7 @@ internal sealed class Lease(ClientSession session)
         if (isMidMessage)
             session.ToServer.DiscardRemainder();
 
-        if (PipelinedProbe is not null)
+        if (Probes.Pipelined is not null)
             CancelPipelined(server);
 
         if (server.DedicatedStartup is not null)
@@ -236,24 +256,28 @@ internal sealed class Lease(ClientSession session)
     internal ServerConnection? DetachForTransfer() => Server is null ? null : End();
 
     /// <summary>
-    /// Records the end of a request that shared its transaction with the prepended sync. If it has failed, the server
-    /// has the last client's settings again, and nothing of this one's.
+    /// Records the end of a transaction. If it was shared with the prepended sync and has failed, the server has the
+    /// last client's settings again, and nothing of this one's.
     /// </summary>
-    internal void EndSharedTransaction(ParameterValues before)
+    internal void OnServerInSync()
     {
-        if (HasFailedSinceSync)
+        Probes.DropUnanswered();
+        if (ParametersBeforeSync is not { } before)
+            return;
+
+        if (_hasFailedSinceSync)
         {
-            Server!.Overrides = before;
+            Server!.ReplaceOverrides(before);
             session.StateTracker?.TakePendingEffects();
         }
 
-        (ParametersBeforeSync, HasFailedSinceSync) = (null, false);
+        (ParametersBeforeSync, _hasFailedSinceSync) = (null, false);
     }
 
     /// <summary>Records a request to a server that had no pending replies.</summary>
     internal void OnQueryStarted()
     {
-        IsUnused = false;
+        _use = ServerUse.Used;
         _isQueryRunning = true;
         _queryStartedAt = _queryRequestedAt = Server!.LastRequestAt = session.Reactor.Now;
         if (Server.Replies.Status == TransactionStatus.Idle)
@@ -313,18 +337,17 @@ internal sealed class Lease(ClientSession session)
     private ServerConnection End()
     {
         var server = Server!;
-        if (PrependedSync is not null || PipelinedProbe is not null)
+        if (PrependedSync is not null || Probes.Pipelined is not null)
             CancelPipelined(server);
 
         session.StateTracker?.OnTransactionEnded();
         Sequences.EndLease(session);
-        (ParametersBeforeSync, HasFailedSinceSync, InlineProbe, InlineProbeResult) = (null, false, null, null);
+        (ParametersBeforeSync, _hasFailedSinceSync, Probes, _use) = (null, false, default, ServerUse.Used);
         Server = null;
-        AwaitsNotification = IsUnused = _isQueryRunning = false;
+        AwaitsNotification = _isQueryRunning = false;
         Path = RequestPath.Relay;
         session.ToClient.TakeEvents();
-        server.LinkedClientId = 0;
-        server.OnNotification = null;
+        server.Unlink();
         session.ActiveStatements?.Aliases?.Clear();
         return server;
     }
@@ -333,16 +356,14 @@ internal sealed class Lease(ClientSession session)
     private void CancelPipelined(ServerConnection server)
     {
         PrependedSync?.End();
-        if (PipelinedProbe is not null)
+        if (Probes.TakePipelined() is not null)
             ServerQuery.ExpectExecution(server);
-
-        PipelinedProbe = null;
     }
 
     private void ReturnToPool(ServerConnection server, bool isDisconnecting)
     {
         if (server.HasNewReports && !server.MatchesReported(server.Overrides))
-            server.DirtyState |= DirtyState.Settings;
+            server.Residue.MarkDirty(DirtyState.Settings);
 
         var usedSequence = session.StateTracker is { UsedSequence: true };
         var action = session.StateTracker?.EndLease(isDisconnecting) ?? ResetAction.None;
@@ -354,7 +375,7 @@ internal sealed class Lease(ClientSession session)
         if (action == ResetAction.Deferred && !server.Dialect.CanPipelineReset)
             action = ResetAction.Reset;
         else if (action == ResetAction.Deferred)
-            server.DirtyState |= DirtyState.Settings;
+            server.Residue.MarkDirty(DirtyState.Settings);
 
         if (action == ResetAction.Close)
         {

@@ -23,7 +23,7 @@ internal static class ReportedParameters
                 BackendMessages.WriteParameterStatus(session.Connection, name, value);
         }
 
-        session.Reported = values;
+        session.OnReported(values);
     }
 
     /// <summary>
@@ -55,11 +55,11 @@ internal static class ReportedParameters
     {
         if (session.Reported.Matches(server.Reported))
         {
-            session.Reported = server.Reported = ParameterValues.Canonicalize(session.Reported, server.Reported);
+            session.OnReported(server.ShareReported(session.Reported));
             return;
         }
 
-        server.AwaitsParameterStatus = true;
+        server.HoldReports();
         if (session.Reported.Count == 0)
             return;
 
@@ -83,29 +83,13 @@ internal static class ReportedParameters
     /// </summary>
     internal static void ReconcileReports(ClientSession session, ServerConnection server)
     {
-        if (session.StateTracker is { } state)
-        {
-            const StateEffects settingEffects = StateEffects.Settings | StateEffects.Resets | StateEffects.Discards;
-            server.HasNewReports = !server.MatchesReported(server.Overrides);
-            if (server.HasNewReports && (state.PendingEffects & settingEffects) == 0)
-                state.Record(StateEffects.AnySetting | StateEffects.ChangesScope);
-
-            return;
-        }
+        const StateEffects settingEffects = StateEffects.Settings | StateEffects.Resets | StateEffects.Discards;
 
         // Without tracking, every change counts as the client's own, as in PgBouncer.
-        server.HasNewReports = false;
-        foreach (var (name, defaultValue) in server.Defaults.Reported.Items)
-        {
-            if (server.MatchesReported(name, server.Overrides))
-                continue;
-
-            var value = server.Reported[name]!;
-            server.Overrides =
-                value == defaultValue ? server.Overrides.Without(name) : server.Overrides.With(name, value);
-            session.Overrides =
-                value == defaultValue ? session.Overrides.Without(name) : session.Overrides.With(name, value);
-        }
+        if (session.StateTracker is not { } tracker)
+            session.OnOverridesChanged(server.AdoptReports(session.Overrides));
+        else if (!server.TryExplainReports() && (tracker.PendingEffects & settingEffects) == 0)
+            tracker.Record(StateEffects.AnySetting | StateEffects.ChangesScope);
     }
 
     /// <summary>
@@ -119,7 +103,7 @@ internal static class ReportedParameters
     }
 
     /// <summary>Makes the value that the client was told its own, if the server has another default.</summary>
-    private static void PreserveReportedValue(ClientSession session, ServerConnection server, string name)
+    private static void PreserveReportedValue(SessionVariables session, ServerConnection server, string name)
     {
         if (
             server.Defaults.Reported[name] is not null
@@ -127,7 +111,7 @@ internal static class ReportedParameters
             && !server.Defaults.Reported.Has(name, reported)
             && session.Overrides[name] is null
         )
-            session.Overrides = session.Overrides.With(name, reported);
+            session.OnOverridesChanged(session.Overrides.With(name, reported));
     }
 
     private static void ReportSuperuser(ClientSession session, string? superuser)

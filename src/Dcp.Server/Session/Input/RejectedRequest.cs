@@ -1,5 +1,7 @@
+using System.Text;
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -23,6 +25,17 @@ internal sealed class RejectedRequest : ResponseRewriter
 
     /// <summary>A statement that fails on the server, and shows the reason in its log.</summary>
     private static ReadOnlySpan<byte> Sql => "/* refused by the pooler: transaction_state = refuse */ refused"u8;
+
+    /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
+    internal static ErrorFields? GetError(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> sql,
+        in SqlAnalysis analysis
+    ) =>
+        session.ReadRouter?.GetRejection(server, sql, analysis)
+        ?? session.StateTracker?.GetRejection(server, analysis)
+        ?? GetPrepareError(session, server, analysis);
 
     internal static void SendQuery(ServerConnection server, ErrorFields rejection)
     {
@@ -50,6 +63,26 @@ internal sealed class RejectedRequest : ResponseRewriter
             return ForwardError(client, body);
         BackendMessages.WriteErrorResponse(client, _rejection);
         return true;
+    }
+
+    /// <summary>
+    /// The error for an EXECUTE of a statement that this server could not prepare. The client still has it, so it gets
+    /// the reason instead of "does not exist".
+    /// </summary>
+    private static ErrorFields? GetPrepareError(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
+    {
+        if (
+            session.SqlPrepared.Count == 0
+            || analysis.StatementReferences is not [{ IsPrepare: false, Name: var bytes }]
+            || server.Replies.Status == TransactionStatus.Failed
+        )
+            return null;
+
+        var name = Encoding.UTF8.GetString(bytes);
+        var isMissing =
+            server.SqlPrepared.Find(name) is null
+            && ((session.StateTracker?.PendingEffects ?? 0) & StateEffects.Prepares) == 0;
+        return isMissing ? session.SqlPrepared.Find(name)?.Error : null;
     }
 
     private static void RecordSent(ServerConnection server, Request request, RejectedRequest rewriter) =>

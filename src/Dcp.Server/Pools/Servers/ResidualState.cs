@@ -1,0 +1,69 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>The state that earlier clients may have left on a server, and that no query shows.</summary>
+internal struct ResidualState
+{
+    /// <summary>The value of <see cref="SequenceOwnerId"/> after several clients, or unknown ones.</summary>
+    private const long SeveralClients = -1;
+
+    /// <summary>The login and the id of the last client that has run a request here; null before the first.</summary>
+    private string? _lastLogin;
+    private long _lastClientId;
+
+    /// <summary>The state that has to be removed before the next client's request.</summary>
+    internal DirtyState Dirty { get; private set; }
+
+    /// <summary>
+    /// The id of the only client that has used the server since its last DISCARD SEQUENCES, and so may have taken
+    /// values from sequences; 0 for none, negative for several.
+    /// </summary>
+    internal long SequenceOwnerId { get; private set; }
+
+    /// <summary>The id of the last client that may have taken a value from a sequence here.</summary>
+    internal long LastSequenceUserId { get; private set; }
+
+    /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
+    internal bool HasUsedTempTables { get; private set; }
+
+    /// <summary>
+    /// Records the login of the next client. Clients of different logins may be hostile to each other, so a server that
+    /// passes between them is always reset, whatever their statements said.
+    /// </summary>
+    /// <param name="separatesClients">That holds for all clients (server_clean_always).</param>
+    internal void OnLogin(string login, long clientId, bool separatesClients)
+    {
+        var isOtherLogin = _lastLogin != login;
+        if (_lastLogin is not null && (isOtherLogin || (separatesClients && _lastClientId != clientId)))
+            Dirty = DirtyState.All;
+
+        _lastClientId = clientId;
+        if (isOtherLogin)
+            _lastLogin = login;
+    }
+
+    /// <summary>Records that the server comes from another process, where any client may have used it.</summary>
+    /// <param name="isShared">Clients of different logins share it.</param>
+    internal void OnTakenOver(bool isShared) => (HasUsedTempTables, _lastLogin) = (true, isShared ? "" : null);
+
+    internal void OnLinked(long clientId)
+    {
+        if (SequenceOwnerId != clientId)
+            SequenceOwnerId = SequenceOwnerId == 0 ? clientId : SeveralClients;
+    }
+
+    internal void MarkDirty(DirtyState state) => Dirty |= state;
+
+    /// <summary>Records that the statements that remove <see cref="Dirty"/> have been sent.</summary>
+    internal void OnReset() => Dirty = DirtyState.None;
+
+    internal void OnTempTableUsed() => HasUsedTempTables = true;
+
+    internal void OnSequenceUsed(long clientId) => LastSequenceUserId = clientId;
+
+    /// <summary>Records a DISCARD SEQUENCES that is sent before this client's request.</summary>
+    /// <param name="clientId">0 if the server has no client.</param>
+    internal void OnSequencesDiscarded(long clientId = 0) => SequenceOwnerId = clientId;
+
+    /// <summary>No client may read the session's sequence values any more.</summary>
+    internal void DisownSequences() => SequenceOwnerId = SeveralClients;
+}

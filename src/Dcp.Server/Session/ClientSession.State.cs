@@ -1,0 +1,104 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <content>
+/// The client's state, and all ways to change it. A client is active exactly while it has a server.
+/// </content>
+internal sealed partial class ClientSession
+{
+    /// <summary>The error for a request that is canceled before any server has begun it.</summary>
+    internal static ErrorFields CanceledError { get; } =
+        ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
+
+    internal ClientState State { get; private set; }
+
+    /// <summary>Ends the login of a console client, which never needs a server and has no time limit.</summary>
+    internal void OpenConsole()
+    {
+        State = ClientState.Idle;
+        BeginActivity(Activity.None);
+    }
+
+    /// <summary>The client needs no server until its next request. A reason to disconnect it applies now.</summary>
+    internal void BecomeIdle()
+    {
+        State = ClientState.Idle;
+        var mayNeedDisconnect = !Host.Draining.IsEmpty || ToClient.SawPrimaryDemoted;
+        if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stop)
+            Stop(stop);
+        BeginActivity(Activity.Idle);
+    }
+
+    /// <param name="isQueued">The client is in a pool's queue. Otherwise it waits for a standby.</param>
+    internal void BecomeWaiting(bool isQueued = true)
+    {
+        if (Lease.Server is not null)
+            throw new InvalidOperationException("A client with a server must not wait for another.");
+
+        State = ClientState.Waiting;
+        if (isQueued)
+            QueueTimeouts.Begin(this);
+        else
+            BeginActivity(Activity.Queue);
+    }
+
+    internal void BecomeActive(ServerConnection server)
+    {
+        State = ClientState.Active;
+        Lease.Begin(server);
+    }
+
+    /// <summary>The lease is over, and the client idle.</summary>
+    internal void ReleaseServer()
+    {
+        BecomeIdle();
+        ReadRouter?.OnLeaseEnded(Lease.Server!);
+        Lease.Return();
+    }
+
+    /// <summary>
+    /// Closes an unusable server that has nothing of the client's. The next request, which may have arrived already,
+    /// gets another one.
+    /// </summary>
+    internal void DiscardServer(string reason)
+    {
+        StateTracker?.TakePendingEffects();
+        ReadRouter?.OnLeaseEnded(Lease.Server!);
+        Lease.Discard(reason);
+        BecomeIdle();
+    }
+
+    /// <summary>
+    /// Ends the lease of a server that has no pending replies and has nothing of the client's but a transaction. The
+    /// next request gets another server, and does not wait for the rollback.
+    /// </summary>
+    internal void RollBackAndRelease()
+    {
+        if (Lease.Server!.Replies.IsInSync)
+        {
+            ReleaseServer();
+            return;
+        }
+
+        StateTracker?.TakePendingEffects();
+        ReadRouter?.OnLeaseEnded(Lease.Server!);
+        Lease.RollBack();
+        BecomeIdle();
+    }
+
+    /// <summary>Answers the next request, which no server has begun, with an error.</summary>
+    /// <param name="error">Null if the request was canceled.</param>
+    internal void RejectRequest(ErrorFields? error = null)
+    {
+        Retry?.End();
+        ReadRouter?.CancelRequest();
+        var isQuery = ToServer.Reject(Connection);
+        BackendMessages.WriteErrorResponse(Connection, error ?? CanceledError);
+        if (isQuery)
+            BackendMessages.WriteReadyForQuery(Connection, TransactionStatus.Idle);
+        Connection.Flush();
+        BecomeIdle();
+    }
+}

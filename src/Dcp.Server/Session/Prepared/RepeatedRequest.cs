@@ -1,0 +1,31 @@
+using Dcp.Server.Pools;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The prepared statements of a request that is put back into the input.</summary>
+internal static class RepeatedRequest
+{
+    /// <summary>
+    /// Forgets the statements that a request prepares by name, before it runs again. They have survived its failure,
+    /// and preparing them again would fail.
+    /// </summary>
+    /// <param name="server">The server that runs it again; null if that is another one.</param>
+    internal static void ForgetPrepared(ClientSession session, ServerConnection? server, ReadOnlySpan<byte> request)
+    {
+        for (MessageCursor messages = new(request); messages.TryRead(out var type, out var body); )
+        {
+            if (type != FrontendCode.Parse || !StatementHeader.TryRead(type, body, out var head) || head.Name.IsEmpty)
+                continue;
+            if (session.TrackedStatements is not { } statements)
+            {
+                if (server is not null)
+                    StatementAliases.SendClose(server, head.Name);
+            }
+            else if (statements.ClientStatements.Find(head.Name) is { IsDuplicated: false } clientStatement)
+            {
+                statements.ClientStatements.Remove(clientStatement);
+            }
+        }
+    }
+}

@@ -1,0 +1,63 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Session;
+
+/// <summary>Takes a client through the stages of its life, each of which has a file of its own.</summary>
+internal static class SessionStages
+{
+    /// <summary>Runs a session from startup to the end.</summary>
+    /// <param name="resolveEntry">Returns the entry for a database, at an address that entries have of their own; null
+    /// where clients ask for entries by name.</param>
+    internal static async Task RunAsync(ClientSession session, Func<string, string?>? resolveEntry)
+    {
+        session.Connection.Owner = session.Signal;
+        session.BeginActivity(Activity.Login);
+        var isLoggedIn = false;
+        try
+        {
+            if (await StartupStage.RunAsync(session, resolveEntry) && await AuthenticationStage.RunAsync(session))
+            {
+                if (session.IsConsole)
+                    await session.Host.Console.RunAsync(session);
+                else if (session.Identity.Replication.IsEnabled)
+                    await ReplicationRelay.RunAsync(session);
+                else
+                    isLoggedIn = await WelcomeStage.RunAsync(session);
+            }
+        }
+        catch (Exception exception)
+        {
+            session.FailInternally(exception);
+        }
+
+        if (isLoggedIn && session.Host.Log.IsVerbose)
+            session.Host.Log.ClientLoggedIn(
+                session.LogName,
+                (long)session.Reactor.Elapsed(session.ConnectedAt, session.Reactor.Now).TotalMilliseconds
+            );
+        if (isLoggedIn)
+            ClientLoop.Start(session);
+        else
+            session.End();
+    }
+
+    /// <summary>Continues a session that began in another process.</summary>
+    /// <param name="needsParameters">The client's parameters are not known yet, unless it has a server.</param>
+    internal static void Resume(ClientSession session, ServerConnection? server, bool needsParameters)
+    {
+        session.Connection.Owner = session.Signal;
+        if (server is { DedicatedStartup: not null })
+        {
+            _ = ReplicationRelay.ResumeAsync(session, server);
+            return;
+        }
+
+        if (server is not null)
+            ClientLoop.AttachServer(session, server);
+        if (needsParameters && server is null)
+            _ = WelcomeStage.ResumeAsync(session);
+        else
+            ClientLoop.Start(session);
+    }
+}

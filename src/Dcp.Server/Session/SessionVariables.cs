@@ -1,0 +1,79 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The state of a client's database session that dcp knows, and restores on each of its servers.</summary>
+internal abstract class SessionVariables
+{
+    /// <summary>
+    /// The settings that the client has chosen, at its login or since. Only these are restored on its next server.
+    /// </summary>
+    internal ParameterValues Overrides { get; private set; } = ParameterValues.Empty;
+
+    /// <summary>The values that the client was last told, whether it chose them or not.</summary>
+    internal ParameterValues Reported { get; private set; } = ParameterValues.Empty;
+
+    /// <summary>All values that dcp knows of the client's session.</summary>
+    internal ParameterValues Parameters => Overrides.WithAll(Reported);
+
+    /// <summary>
+    /// The custom settings that the client has used, as bits of <see cref="CustomSettingNames.GetBit"/>.
+    /// </summary>
+    internal ulong DefinedCustomSettings { get; private set; }
+
+    /// <summary>The <see cref="LogicalClock"/> when the client chose its role; 0 if it has none.</summary>
+    internal long RoleChosenAt { get; private set; }
+
+    internal LoginValues LoginValues { get; private set; } = LoginValues.None;
+
+    /// <summary>The parameters from the client's startup packet; null if there were none.</summary>
+    internal StartupDefaults? StartupDefaults { get; private set; }
+
+    /// <summary>The statements that the client has prepared by SQL, on whichever server.</summary>
+    internal SqlPreparedStatements SqlPrepared { get; private set; } = SqlPreparedStatements.Empty;
+
+    /// <summary>
+    /// dcp knows which settings the client has set and reset, because its server is its own or its session state is
+    /// tracked.
+    /// </summary>
+    internal abstract bool IsStateKnown { get; }
+
+    /// <summary>Records the values to which a RESET returns.</summary>
+    internal void OnLoggedIn(LoginValues values)
+    {
+        LoginValues = values;
+        StartupDefaults = values.Overrides.Count == 0 ? null : new StartupDefaults(values.Overrides, IsStateKnown);
+    }
+
+    /// <summary>Records the client's own settings.</summary>
+    /// <param name="choosesRole">It has just set or reset its role, which each server has to check again.</param>
+    internal void OnOverridesChanged(ParameterValues overrides, bool choosesRole = false)
+    {
+        Overrides = overrides;
+        if (choosesRole)
+            RoleChosenAt = overrides.HasRole ? LogicalClock.Next() : 0;
+    }
+
+    /// <summary>Records the values that the client has been sent.</summary>
+    internal void OnReported(ParameterValues values) => Reported = values;
+
+    internal void OnSqlPrepared(SqlPreparedStatements statements) => SqlPrepared = statements;
+
+    /// <summary>Records custom settings, which stay defined for the client from now on.</summary>
+    internal void DefineCustomSettings(ulong bits) => DefinedCustomSettings |= bits;
+
+    /// <summary>Forgets a setting that servers reject, so that not even a RESET brings its value back.</summary>
+    /// <param name="bit">Its bit in <see cref="DefinedCustomSettings"/>.</param>
+    internal void DropSetting(string name, ulong bit)
+    {
+        if (LoginValues.Overrides[name] == Overrides[name])
+            OnLoggedIn(LoginValues with { Overrides = LoginValues.Overrides.Without(name) });
+
+        Overrides = Overrides.Without(name);
+        DefinedCustomSettings &= ~bit;
+    }
+
+    /// <summary>Records that the session is as after its login.</summary>
+    internal void OnStateDiscarded() => (Overrides, SqlPrepared) = (LoginValues.Overrides, SqlPreparedStatements.Empty);
+}

@@ -1,0 +1,46 @@
+using Dcp.Server.Sql;
+
+namespace Dcp.Server.Session;
+
+/// <summary>The state probe that was sent in the packet of a client's request, to save a round trip.</summary>
+internal struct PendingProbes
+{
+    /// <summary>The inline probe's result, if that has arrived in one piece with the client's response.</summary>
+    private StateProbeResult? _inlineResult;
+
+    /// <summary>The probe behind the request; null if there is none.</summary>
+    internal StateProbe? Pipelined { get; private set; }
+
+    /// <summary>The probe before the request's Sync; null if there is none.</summary>
+    internal StateProbe? Inline { get; private set; }
+
+    internal readonly bool HasAny => Pipelined is not null || Inline is not null;
+
+    internal void OnPipelined(StateProbe probe) => Pipelined = probe;
+
+    internal void OnInline(StateProbe probe) => Inline = probe;
+
+    internal void OnInlineResult(StateProbeResult result) => _inlineResult = result;
+
+    /// <summary>Forgets an inline probe whose result the relay has dropped. It then has to run again.</summary>
+    internal void DropUnanswered()
+    {
+        if (Inline is not null && _inlineResult is null)
+            Inline = null;
+    }
+
+    internal StateProbe? TakePipelined()
+    {
+        var probe = Pipelined;
+        Pipelined = null;
+        return probe;
+    }
+
+    /// <summary>Ends the inline probe. Returns its result if it is this probe.</summary>
+    internal StateProbeResult? TakeInlineResult(StateProbe? probe)
+    {
+        var result = ReferenceEquals(probe, Inline) ? _inlineResult : null;
+        (Inline, _inlineResult) = (null, null);
+        return result;
+    }
+}
