@@ -1,4 +1,5 @@
 using Dcp.Workload.Report;
+using Dcp.Workload.Report.Sections;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
 
@@ -28,17 +29,50 @@ public sealed class RunValidityTests
     [Fact]
     public void Unsampled_sessions_are_not_counted_as_foreign_load()
     {
-        var run = Sampled((MetricTable.HostCpu, 100), (MetricTable.DatabaseCpu, 40), (MetricTable.LoadCpu, 12));
+        var run = Sampled((MetricTable.HostCpu, 55), (MetricTable.DatabaseCpu, 40), (MetricTable.LoadCpu, 12));
         var hostOnly = new Dictionary<string, double> { [MetricTable.HostCpu] = 100 };
         run = run with
         {
             Samples = [.. run.Samples, .. run.Samples.Select(one => new MetricSample(one.Second + 60, hostOnly))],
         };
 
-        Assert.DoesNotContain(RunValidity.GetFindings(Group(run)), sentence =>
-            sentence.Contains("the machine", StringComparison.Ordinal)
-        );
+        Assert.Contains("There was no notable other load on the machine.", RunValidity.GetFindings(Group(run)));
+        Assert.Null(RunValidity.DescribeBusyMachine(Group(run)));
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_comparison_on_a_busy_machine_is_inconclusive_even_if_the_sampler_missed_seconds(bool hasGaps)
+    {
+        RunResult[] runs =
+        [
+            Loaded(SampleRuns.Direct(), 100, 15, hasGaps),
+            Loaded(SampleRuns.Managed(), 100, 15, hasGaps),
+        ];
+        var group = Assert.Single(RunGroup.CreateAll(runs));
+
+        var findings = Findings.DescribeAll(group);
+
+        Assert.Equal(
+            "Inconclusive: the machine was busy. Other programs used up to 80 % of the CPU, so repeat this when it is idle.",
+            findings[0]
+        );
+        Assert.DoesNotContain(findings, sentence => sentence.Contains("significant", StringComparison.Ordinal));
+        var header = HeaderSection.Render(group).ToString();
+        Assert.Contains(findings[0], header, StringComparison.Ordinal);
+        Assert.DoesNotContain("class=\"lead\"", header, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(100, 85)]
+    [InlineData(60, 15)]
+    public void Other_load_decides_nothing_if_it_is_small_or_the_CPU_has_room(double host, double database) =>
+        Assert.Null(RunValidity.DescribeBusyMachine(Group(Loaded(SampleRuns.Direct(), host, database))));
+
+    [Fact]
+    public void A_pooler_that_was_not_sampled_does_not_make_a_run_inconclusive() =>
+        Assert.Null(RunValidity.DescribeBusyMachine(Group(Loaded(SampleRuns.Managed(), 100, 60))));
 
     [Fact]
     public void Clients_that_wait_for_each_other_are_limited_by_locks()
@@ -113,6 +147,27 @@ public sealed class RunValidityTests
         SampleRuns.Direct() with
         {
             Samples = [new MetricSample(1, values.ToDictionary(one => one.Metric, one => one.Value))],
+        };
+
+    private static RunResult Loaded(RunResult run, double host, double database, bool hasGaps = false) =>
+        run with
+        {
+            Samples =
+            [
+                .. Enumerable
+                    .Range(0, 6)
+                    .Select(second =>
+                    {
+                        Dictionary<string, double> values = new()
+                        {
+                            [MetricTable.HostCpu] = host,
+                            [MetricTable.LoadCpu] = 5,
+                        };
+                        if (!hasGaps || second % 3 != 1)
+                            values[MetricTable.DatabaseCpu] = database;
+                        return new MetricSample(second, values);
+                    }),
+            ],
         };
 
     private static RunGroup Group(RunResult run) => Assert.Single(RunGroup.CreateAll([run]));

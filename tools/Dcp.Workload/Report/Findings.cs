@@ -6,7 +6,7 @@ namespace Dcp.Workload.Report;
 
 /// <summary>
 /// Summarizes the runs in a few sentences, including unfavorable results. Failures come first, and a difference is
-/// reported only if it is significant.
+/// reported only if it is significant and other load has not decided it.
 /// </summary>
 public static class Findings
 {
@@ -30,8 +30,9 @@ public static class Findings
             return curve.GetFindings();
         if (group.Kind == RunKind.Rate)
             return FixedRate.GetFindings(group);
-        List<string?> all = [DescribeFailures(group)];
-        foreach (var other in group.Others)
+        var busy = RunValidity.DescribeBusyMachine(group);
+        List<string?> all = [busy, DescribeFailures(group)];
+        foreach (var other in busy is null ? group.Others : [])
         {
             all.Add(DescribeResult(group, other) ?? Headline(group, other));
             if (GetChanges(group, other) is { Throughput.Doubt: Doubt.None })
@@ -42,7 +43,7 @@ public static class Findings
         if (group.IsComparison)
             all.Add(DescribeNoise(group));
         foreach (var other in group.Others)
-            all.AddRange([FormatNumbers(group, other), .. DescribeDetails(group, other)]);
+            all.AddRange([FormatNumbers(group, other), .. busy is null ? DescribeDetails(group, other) : []]);
         return [.. all.OfType<string>().Where(sentence => sentence.Length > 0).Distinct()];
     }
 

@@ -45,6 +45,8 @@ internal static class FixedRate
     public static IReadOnlyList<string> GetFindings(RunGroup group)
     {
         List<string> sentences = [];
+        if (RunValidity.DescribeBusyMachine(group) is { } busy)
+            sentences.Add(busy);
         if (Findings.DescribeFailures(group) is { } failures)
             sentences.Add(failures);
         foreach (var other in group.Others)

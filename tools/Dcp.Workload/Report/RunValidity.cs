@@ -16,6 +16,9 @@ internal static class RunValidity
     // The operating system alone uses less than this.
     private const double OtherLoadPercent = 10;
 
+    // On a saturated machine, this much other load outweighs the differences that a comparison looks for.
+    private const double DecisiveLoadPercent = 20;
+
     // Timers have millisecond resolution and always fire about a millisecond late.
     private const double MaxTimerDelayMs = 5;
 
@@ -28,6 +31,28 @@ internal static class RunValidity
                 DescribeOtherLoad(group),
             }.OfType<string>(),
         ];
+
+    /// <summary>The warning that opens the findings if other load has decided the result; otherwise null.</summary>
+    public static string? DescribeBusyMachine(RunGroup group)
+    {
+        // The CPU of a pooler that was not sampled would look like other load.
+        double[][] shares =
+        [
+            .. from target in @group.Targets
+            select target
+                .Rounds.Where(run =>
+                    target.Name == RunGroup.DirectTarget || RunMetrics.Mean(run, MetricTable.PoolerCpu) is not null
+                )
+                .Select(run =>
+                    RunMetrics.Mean(run, MetricTable.HostCpu) >= SaturatedPercent ? GetOtherCpu(run) ?? 0 : 0
+                )
+                .ToArray(),
+        ];
+        return shares.Any(runs => runs.Length > 0 && runs.Average() > DecisiveLoadPercent)
+            ? "Inconclusive: the machine was busy. Other programs used up to "
+                + $"{Numbers.Whole(shares.SelectMany(runs => runs).Max())} % of the CPU, so repeat this when it is idle."
+            : null;
+    }
 
     private static string DescribeBottlenecks(RunGroup group)
     {
@@ -93,23 +118,23 @@ internal static class RunValidity
                 + $"{string.Join(" and ", shares.Select(entry => entry.Phrase))}.";
     }
 
-    /// <summary>
-    /// Host CPU used by other programs. Null if the database is on another host, or if its processes could not be
-    /// sampled every second, because their time would be attributed to other programs.
-    /// </summary>
-    private static double? GetOtherCpu(RunResult run) =>
-        RunMetrics.Mean(run, MetricTable.HostCpu) is { } host
-        && RunMetrics.Mean(run, MetricTable.DatabaseCpu) is { } database
-        && RunMetrics.Mean(run, MetricTable.LoadCpu) is { } load
-        && !run.ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal)
-        && IsFullySampled(run)
-            ? Math.Max(0, host - database - load - (RunMetrics.Mean(run, MetricTable.PoolerCpu) ?? 0))
-            : null;
-
-    /// <summary>True if at least 90 % of the host's CPU samples also have a value for the database.</summary>
-    private static bool IsFullySampled(RunResult run)
+    /// <summary>Host CPU used by other programs. Null if the database's processes were not sampled.</summary>
+    private static double? GetOtherCpu(RunResult run)
     {
-        var host = run.Samples.Where(sample => sample.Values.ContainsKey(MetricTable.HostCpu)).ToArray();
-        return host.Count(sample => sample.Values.ContainsKey(MetricTable.DatabaseCpu)) >= 0.9 * host.Length;
+        if (run.ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal))
+            return null;
+
+        // On a busy machine the sampler misses seconds, and the database's next sample covers them. Only before its
+        // first sample and after its last would its time be attributed to other programs.
+        var covered = run with
+        {
+            Samples = [.. run.Samples.SkipWhile(LacksDatabase).Reverse().SkipWhile(LacksDatabase).Reverse()],
+        };
+        var own = Mean(MetricTable.DatabaseCpu) + Mean(MetricTable.LoadCpu) + (Mean(MetricTable.PoolerCpu) ?? 0);
+        return Mean(MetricTable.HostCpu) - own is { } other ? Math.Max(0, other) : null;
+
+        double? Mean(string metric) => RunMetrics.Mean(covered, metric);
+
+        static bool LacksDatabase(MetricSample sample) => !sample.Values.ContainsKey(MetricTable.DatabaseCpu);
     }
 }

@@ -60,7 +60,12 @@ internal sealed class ThroughputCurve
 
     public IReadOnlyList<string> GetFindings()
     {
-        List<string?> sentences = [Findings.DescribeFailures(_group), .. _group.Targets.Select(Describe)];
+        List<string?> sentences =
+        [
+            RunValidity.DescribeBusyMachine(_group),
+            Findings.DescribeFailures(_group),
+            .. _group.Targets.Select(Describe),
+        ];
         foreach (var other in _group.Others)
         {
             var changes = GetChanges(other).ToArray();

@@ -9,6 +9,8 @@ internal static class HeaderSection
     public static Html Render(RunGroup group)
     {
         var first = group.Baseline.Rounds[0];
+        var busy = RunValidity.DescribeBusyMachine(group);
+        var compared = busy is null ? group.Others : [];
         return $"""
             <header>
             <p class="kicker">Workload <b>{group.Workload}</b> · {first.ServerVersion} · {Numbers.Time(
@@ -17,12 +19,12 @@ internal static class HeaderSection
             <h1>{Title(group)}</h1>
             <p class="note">A <b>cycle</b> is one iteration of the workload by one client: its transactions and any
             think time. Throughput is measured in cycles per second.</p>
-            {RenderFailures(group)}{RenderResults(group)}{RenderWarning(group)}{group.Others.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
+            {RenderAlert(busy)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, compared)}{RenderWarning(group)}{group.Others.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
                 group,
                 other
             )}</div>""")}
             <p class="limits">{string.Join(' ', Caveats(group))}</p>
-            {group.Others.SelectMany(other => Findings.GetNotes(group, other)).Select(note =>
+            {compared.SelectMany(other => Findings.GetNotes(group, other)).Select(note =>
                 (Html)$"""<p class="finding">{note}</p>"""
             )}
             </header>
@@ -38,8 +40,8 @@ internal static class HeaderSection
             : $"{connections}, {string.Join(", ", phrases[..^1])} and {phrases[^1]}";
     }
 
-    private static IEnumerable<Html> RenderResults(RunGroup group) =>
-        group.Others.Select(other =>
+    private static IEnumerable<Html> RenderResults(RunGroup group, IEnumerable<TargetRuns> others) =>
+        others.Select(other =>
             (Html)
                 $"""
                     <p class="lead">{Findings.DescribeResult(group, other) ?? Findings.Headline(group, other)}</p>
@@ -53,11 +55,11 @@ internal static class HeaderSection
             .. group.IsComparison ? new[] { Findings.DescribeNoise(group) }.OfType<string>() : [],
         ];
 
-    private static Html RenderFailures(RunGroup group) =>
-        Findings.DescribeFailures(group) is { } failures
+    private static Html RenderAlert(string? text) =>
+        text is not null
             ? (Html)
                 $"""
-                    <p class="failures">{failures}</p>
+                    <p class="failures">{text}</p>
 
                     """
             : Html.Empty;
