@@ -1,9 +1,12 @@
 using System.Buffers;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Text;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
+using ChannelBindingKind = System.Security.Authentication.ExtendedProtection.ChannelBindingKind;
 
 namespace Dcp.Client;
 
@@ -207,9 +210,13 @@ public sealed class SimpleQueryClient : IDisposable
         ArrayBufferWriter<byte> output = new();
         _login = new(
             _settings.Secret is { } secret ? new ServerCredentials(_settings.User, secret)
-            : _settings.Password is { } password ? ServerCredentials.FromPassword(_settings.User, password)
-            : ServerCredentials.None(_settings.User)
-        );
+                : _settings.Password is { } password ? ServerCredentials.FromPassword(_settings.User, password)
+                : ServerCredentials.None(_settings.User),
+            binding: _settings.AuthPolicy.Binding == ChannelBindingMode.Require ? GetBinding() : null
+        )
+        {
+            Policy = _settings.AuthPolicy,
+        };
         for (var step = LoginStep.Continue; step == LoginStep.Continue; )
         {
             var (type, body) = await ReadLoginAsync(cancellation).ConfigureAwait(false);
@@ -219,6 +226,18 @@ public sealed class SimpleQueryClient : IDisposable
                 throw new LoginRefusedException(_login.Failure!.Message);
             await _stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Null without TLS. .NET returns a header, then the binding's name and the certificate's hash.</summary>
+    private ChannelBinding? GetBinding()
+    {
+        using var token = (_stream as SslStream)?.TransportContext.GetChannelBinding(ChannelBindingKind.Endpoint);
+        if (token is null)
+            return null;
+        var bytes = new byte[token.Size];
+        Marshal.Copy(token.DangerousGetHandle(), bytes, 0, bytes.Length);
+        var name = "tls-server-end-point:"u8;
+        return ChannelBinding.TlsServerEndPoint(bytes.AsSpan(bytes.AsSpan().IndexOf(name) + name.Length));
     }
 
     private async Task<(BackendCode Type, byte[] Body)> ReadAsync(CancellationToken cancellation)

@@ -22,6 +22,8 @@ public sealed record SimpleQuerySettings(
     /// <summary>A stored secret, which may be a hash, instead of <see cref="Password"/>.</summary>
     public UserSecret? Secret { get; init; }
 
+    public AuthPolicy AuthPolicy { get; init; } = AuthPolicy.Default;
+
     /// <summary>The file with the password, if it is from one.</summary>
     public string? PasswordSource { get; init; }
 

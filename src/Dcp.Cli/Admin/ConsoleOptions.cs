@@ -58,7 +58,9 @@ internal sealed class ConsoleOptions(string applicationName)
                 "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
                     + "or --config FILE"
             );
-        var settings = ParseConnectionString(words[0]);
+        var settings = ParseConnectionString(words[0], out var ignored);
+        if (ignored.Any())
+            warnings.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignored)}");
         if (user is not null)
             settings.Username = user;
         return (WithPassword(settings, warnings), words[1..]);
@@ -80,17 +82,23 @@ internal sealed class ConsoleOptions(string applicationName)
         return ClientSettings.From(FromConfig(pooler, source.Name, null), applicationName);
     }
 
-    private static NpgsqlConnectionStringBuilder ParseConnectionString(string text)
+    private static NpgsqlConnectionStringBuilder ParseConnectionString(string text, out IEnumerable<string> ignored)
     {
         if (text.Contains("://", StringComparison.Ordinal))
-            return PostgresUri.ParseConsole(text).Settings;
+        {
+            var uri = PostgresUri.ParseConsole(text);
+            ignored = uri.Ignored;
+            return uri.Settings;
+        }
+
         var pairs = PairReader.Read(text, out var error);
         if (error is not null)
             throw new BadInputException($"invalid connection string: {error}");
         var settings = PostgresUri.ConsoleSettings();
         foreach (var (name, value) in pairs)
             settings.Set(name, value);
-        return settings.Build();
+        ignored = settings.Ignored;
+        return settings.Build(Environment.GetEnvironmentVariable);
     }
 
     private static PoolerSettings Load(ConfigSource source)
@@ -116,7 +124,9 @@ internal sealed class ConsoleOptions(string applicationName)
                 ? FindSocketDirectory(pooler, file)
                 : ChooseLocalAddress(pooler.ListenAddr.Names)
         );
-        return settings.Build();
+
+        // libpq's variables are meant for the database, not for the local dcp.
+        return settings.Build(_ => null);
     }
 
     /// <summary>

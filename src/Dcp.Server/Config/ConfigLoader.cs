@@ -151,6 +151,7 @@ public static class ConfigLoader
         {
             VariableUsers = users,
             IsInContainer = added?.Variables.IsInContainer == true,
+            ReplacesPgBouncerImage = added?.ReplacesPgBouncerImage == true,
             Hba = HbaFiles.Read(draft.Pooler, problems, draft.GetPosition) ?? before?.Hba ?? HbaRules.Empty,
         };
         // In a container, a mounted file often belongs to another user.

@@ -66,7 +66,7 @@ internal static class BalancePolicies
     }
 
     /// <summary>
-    /// Stays with the target that was last reached, as long as it is available (libpq's
+    /// Stays with the target that was last reached, as long as it is available (PgBouncer's
     /// <c>load_balance_hosts=disable</c>).
     /// </summary>
     private static TargetState Sticky(ReadOnlySpan<Candidate> candidates)

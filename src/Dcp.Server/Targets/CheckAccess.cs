@@ -21,6 +21,8 @@ internal sealed record CheckAccess(
     /// </summary>
     internal bool MayLackDatabase { get; init; }
 
+    internal AuthPolicy AuthPolicy { get; init; } = AuthPolicy.Default;
+
     /// <summary>The result of a failed login.</summary>
     internal CheckResult ToRejectedResult(LoginFailure failure)
     {

@@ -31,7 +31,7 @@ internal sealed class CheckSession : IDisposable
     {
         _call = request;
         _check = check;
-        _login = new DatabaseLogin(check.Connection, request.Access.Credentials, s_keys);
+        _login = new DatabaseLogin(check.Connection, request.Access.Credentials, s_keys, request.Access.AuthPolicy);
     }
 
     internal CheckConnection CheckConnection => _check;

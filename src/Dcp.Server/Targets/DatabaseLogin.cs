@@ -17,14 +17,19 @@ internal sealed class DatabaseLogin : IDisposable
     private readonly Connection _connection;
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
 
-    internal DatabaseLogin(Connection connection, ServerCredentials credentials, ScramKeyCache keys)
+    internal DatabaseLogin(
+        Connection connection,
+        ServerCredentials credentials,
+        ScramKeyCache keys,
+        AuthPolicy? policy = null
+    )
     {
         _connection = connection;
         // Over TLS, SCRAM is bound to the server's certificate, which prevents a man in the middle.
         var binding = connection is TlsConnection { ServerEndPointBinding: { } hash }
             ? ChannelBinding.TlsServerEndPoint(hash)
             : ChannelBinding.None;
-        State = new BackendLogin(credentials, keys, binding);
+        State = new BackendLogin(credentials, keys, binding) { Policy = policy ?? AuthPolicy.Default };
     }
 
     internal BackendLogin State { get; }

@@ -10,16 +10,13 @@ namespace Dcp.Terminal;
 /// Negotiates TLS for a <see cref="Client.SimpleQueryClient"/> before it logs in. As in libpq, sslmode determines
 /// whether TLS is required and how the certificate is verified.
 /// </summary>
-/// <param name="host">The host name that the certificate must match.</param>
-/// <param name="rootCertificate">
-/// The CA file for verify-ca and verify-full; null uses the system's trust store.
-/// </param>
-internal sealed class ClientEncryption(SslMode mode, string host, string? rootCertificate)
+internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
 {
     /// <summary>Returns the encrypted stream, or the original one if TLS is not used.</summary>
     /// <exception cref="IOException">Required TLS is unavailable, or the certificate is invalid.</exception>
     public async Task<Stream> BeginAsync(Stream stream, CancellationToken cancellation)
     {
+        var mode = settings.SslMode;
         if (mode is SslMode.Disable or SslMode.Allow)
             return stream;
 
@@ -53,8 +50,10 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
 
     private SslClientAuthenticationOptions CreateOptions()
     {
-        SslClientAuthenticationOptions options = new() { TargetHost = host };
-        if (mode is not (SslMode.VerifyCA or SslMode.VerifyFull))
+        SslClientAuthenticationOptions options = new() { TargetHost = settings.Host };
+        if (settings.SslCertificate is { } certificate)
+            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificate, settings.SslKey)];
+        if (settings.SslMode is not (SslMode.VerifyCA or SslMode.VerifyFull))
         {
 #pragma warning disable CA5359 // As in libpq, prefer and require only protect against passive eavesdropping.
             options.RemoteCertificateValidationCallback = (_, _, _, _) => true;
@@ -62,7 +61,7 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
             return options;
         }
 
-        if (rootCertificate is { } file)
+        if (settings.RootCertificate is { } file)
         {
             X509ChainPolicy policy = new()
             {
@@ -73,7 +72,7 @@ internal sealed class ClientEncryption(SslMode mode, string host, string? rootCe
             options.CertificateChainPolicy = policy;
         }
 
-        if (mode == SslMode.VerifyCA)
+        if (settings.SslMode == SslMode.VerifyCA)
             options.RemoteCertificateValidationCallback = (_, _, _, errors) =>
                 (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
         return options;

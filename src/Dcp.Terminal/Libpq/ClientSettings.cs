@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Client;
+using Dcp.Wire.Authentication;
 using Npgsql;
 
 namespace Dcp.Terminal;
@@ -16,7 +17,7 @@ internal static class ClientSettings
             host[0] is '/' or '@' ? SimpleQuerySettings.CreateUnixEndPoint($"{host}/.s.PGSQL.{settings.Port}")
             : IPAddress.TryParse(host, out var address) ? new IPEndPoint(address, settings.Port)
             : new DnsEndPoint(host, settings.Port);
-        ClientEncryption encryption = new(settings.SslMode, host, settings.RootCertificate);
+        ClientEncryption encryption = new(settings);
         return new SimpleQuerySettings(
             endPoint,
             settings.Username!,
@@ -26,6 +27,19 @@ internal static class ClientSettings
         )
         {
             Encrypt = endPoint is UnixDomainSocketEndPoint ? null : encryption.BeginAsync,
+            AuthPolicy = GetAuthPolicy(settings),
         };
     }
+
+    private static AuthPolicy GetAuthPolicy(NpgsqlConnectionStringBuilder settings) =>
+        new(
+            settings
+                .RequireAuth?.Split(',')
+                .Select(name => PostgresUriSettings.RequireAuthNames[name])
+                .Aggregate((a, b) => a | b)
+                ?? AuthMethods.All,
+            settings.ChannelBinding == Npgsql.ChannelBinding.Require
+                ? ChannelBindingMode.Require
+                : ChannelBindingMode.Prefer
+        );
 }

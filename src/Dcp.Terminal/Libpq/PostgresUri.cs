@@ -14,7 +14,7 @@ internal sealed class PostgresUri
     private PostgresUri(string withoutPassword, PostgresUriSettings settings)
     {
         WithoutPassword = withoutPassword;
-        Settings = settings.Build();
+        Settings = settings.Build(Environment.GetEnvironmentVariable);
         Hosts = settings.Hosts;
         IsLoadBalanced = settings.IsLoadBalanced;
         Ignored = [.. settings.Ignored];

@@ -1,5 +1,8 @@
 using System.Globalization;
+using Dcp.Client;
+using Dcp.Wire.Authentication;
 using Npgsql;
+using ChannelBinding = Npgsql.ChannelBinding;
 
 namespace Dcp.Terminal;
 
@@ -10,10 +13,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
 {
     private const string KnownParameters =
         "host, port, dbname, user, password, passfile, sslmode, sslnegotiation, sslrootcert, sslcert, sslkey, sslpassword, channel_binding, connect_timeout, "
-        + "application_name, options, load_balance_hosts";
-
-    /// <summary>The sslrootcert value that selects the system's trust store.</summary>
-    private const string SystemAuthorities = "system";
+        + "require_auth, application_name, options, load_balance_hosts";
 
     /// <summary>The longest finite timeout that Npgsql accepts, in seconds.</summary>
     private const int MaxTimeoutSeconds = 1024;
@@ -37,14 +37,8 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         "max_protocol_version",
         "min_protocol_version",
         "replication",
-        "require_auth",
-        "requirepeer",
         "ssl_max_protocol_version",
-        "ssl_min_protocol_version",
-        "sslcertmode",
         "sslcompression",
-        "sslcrl",
-        "sslcrldir",
         "sslkeylogfile",
         "sslsni",
         "target_session_attrs",
@@ -70,10 +64,19 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         MaxAutoPrepare = 0,
     };
 
+    private readonly OrderedDictionary<string, string> _parameters = new(StringComparer.Ordinal);
     private string[] _hosts = ["localhost"];
     private int[] _ports = [port];
-    private bool _trustsSystem;
-    private string? _sslMode;
+
+    /// <summary>Npgsql's names for the methods of require_auth.</summary>
+    public static IReadOnlyDictionary<string, AuthMethods> RequireAuthNames { get; } =
+        new Dictionary<string, AuthMethods>
+        {
+            ["None"] = AuthMethods.NoPassword,
+            ["Password"] = AuthMethods.Password,
+            ["MD5"] = AuthMethods.Md5,
+            ["ScramSHA256"] = AuthMethods.Scram,
+        };
 
     /// <summary>Parameters that are accepted but have no effect, in the order given.</summary>
     public IList<string> Ignored { get; } = [];
@@ -88,8 +91,10 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     public IReadOnlyList<(string Host, int Port)> Hosts =>
         [.. _hosts.Select((host, i) => (host, _ports[_ports.Length == 1 ? 0 : i]))];
 
-    /// <exception cref="BadInputException">The parameter is unknown or its value is invalid.</exception>
-    public void Set(string name, string value)
+    /// <summary>Sets a parameter, which <see cref="Build"/> checks.</summary>
+    public void Set(string name, string value) => _parameters[name] = value;
+
+    private void Apply(string name, string value)
     {
         switch (name)
         {
@@ -148,7 +153,6 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         {
             case "sslmode":
                 _settings.SslMode = ReadSslMode(value);
-                _sslMode = value;
                 break;
             case "sslnegotiation":
                 _settings.SslNegotiation = value switch
@@ -168,8 +172,15 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
                 };
                 break;
             case "sslrootcert":
-                _trustsSystem = value == SystemAuthorities;
-                _settings.RootCertificate = _trustsSystem ? null : value;
+                _settings.RootCertificate = value == LibpqSecurity.SystemAuthorities ? null : value;
+                break;
+            case "require_auth":
+                _settings.RequireAuth = ReadRequireAuth(value);
+                break;
+            case "ssl_min_protocol_version":
+                // Npgsql leaves the version to the system, whose minimum is 1.2.
+                if (value.ToLowerInvariant() is not ("tlsv1" or "tlsv1.1" or "tlsv1.2"))
+                    throw InvalidValue(name, value, "supported by this command");
                 break;
             case "sslcert":
                 _settings.SslCertificate = value;
@@ -188,21 +199,22 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     }
 
     /// <summary>The settings for the first host.</summary>
-    /// <exception cref="BadInputException">The hosts, ports or TLS parameters are inconsistent.</exception>
-    public NpgsqlConnectionStringBuilder Build()
+    /// <param name="getVariable">Reads the variables that have libpq's defaults.</param>
+    /// <exception cref="BadInputException">A parameter is unknown, invalid or in conflict with another.</exception>
+    public NpgsqlConnectionStringBuilder Build(Func<string, string?> getVariable)
     {
+        if (LibpqSecurity.Resolve(_parameters, getVariable) is { } error)
+            throw new BadInputException(error);
+        foreach (var (name, value) in _parameters)
+            Apply(name, value);
         if (_ports.Length != 1 && _ports.Length != _hosts.Length)
             throw new BadInputException(
                 $"the URI has {_ports.Length} ports for {_hosts.Length} hosts; specify one port, or one per host"
             );
         if (_hosts.Any(host => host.Length == 0))
             throw new BadInputException("the URI has an empty host name");
-        if (_trustsSystem && _sslMode is not (null or "verify-full"))
-            throw new BadInputException(
-                $"the URI's sslmode '{_sslMode}' conflicts with sslrootcert=system, which requires verify-full"
-            );
-        if (_trustsSystem)
-            _settings.SslMode = SslMode.VerifyFull;
+        if (_settings.SslMode == SslMode.VerifyCA && _settings.RootCertificate is null)
+            throw new BadInputException(LibpqSecurity.MissingAuthority);
         (_settings.Host, _settings.Port) = Hosts[0];
         _settings.Username ??= Environment.UserName;
         _settings.Database ??= database ?? _settings.Username;
@@ -215,6 +227,11 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         && number <= maximum
             ? number
             : throw InvalidValue(name, value, $"a number from {minimum} to {maximum}");
+
+    private static string ReadRequireAuth(string value) =>
+        AuthPolicy.ParseMethods(value) is { } methods and not 0
+            ? string.Join(',', RequireAuthNames.Where(pair => (methods & pair.Value) != 0).Select(pair => pair.Key))
+            : throw InvalidValue("require_auth", value, $"a list of {AuthPolicy.MethodNames}");
 
     private static BadInputException InvalidValue(string name, string value, string allowed) =>
         new($"the URI's {name} '{value}' is not {allowed}");

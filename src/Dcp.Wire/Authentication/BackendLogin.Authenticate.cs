@@ -13,6 +13,7 @@ public sealed partial class BackendLogin
     private LoginStep Authenticate(AuthenticationMessage message, IBufferWriter<byte> output) =>
         message.Kind switch
         {
+            _ when _stage == Stage.StartupSent && FindViolation(message) is { } violation => Fail(violation),
             AuthenticationKind.Ok => Accept(),
             AuthenticationKind.CleartextPassword when _stage == Stage.StartupSent => SendPassword(output),
             AuthenticationKind.Md5Password when _stage == Stage.StartupSent => SendMd5(message.Data, output),
@@ -26,6 +27,20 @@ public sealed partial class BackendLogin
             _ => Fail(
                 string.Create(CultureInfo.InvariantCulture, $"unknown/unsupported auth method: {(int)message.Kind}")
             ),
+        };
+
+    /// <summary>Checks the server's first request, before any password is sent.</summary>
+    private string? FindViolation(AuthenticationMessage message) =>
+        message.Kind switch
+        {
+            AuthenticationKind.Ok => Policy.FindViolation(AuthMethods.NoPassword, isBound: false),
+            AuthenticationKind.CleartextPassword => Policy.FindViolation(AuthMethods.Password, isBound: false),
+            AuthenticationKind.Md5Password => Policy.FindViolation(AuthMethods.Md5, isBound: false),
+            AuthenticationKind.Sasl => Policy.FindViolation(
+                AuthMethods.Scram,
+                TrySelectBinding(message.GetMechanisms(), out var binding) && binding.IsBound
+            ),
+            _ => null,
         };
 
     private LoginStep Accept()
@@ -95,9 +110,10 @@ public sealed partial class BackendLogin
     /// </summary>
     private bool TrySelectBinding(IReadOnlyList<string> mechanisms, [NotNullWhen(true)] out ChannelBinding? binding)
     {
-        binding = _binding.IsBound && mechanisms.Contains(ScramMechanism.Sha256Plus) ? _binding : null;
+        var own = Policy.Binding == ChannelBindingMode.Disable ? ChannelBinding.None : _binding;
+        binding = own.IsBound && mechanisms.Contains(ScramMechanism.Sha256Plus) ? own : null;
         if (binding is null && mechanisms.Contains(ScramMechanism.Sha256))
-            binding = _binding.IsBound ? ChannelBinding.NotOffered : _binding;
+            binding = own.IsBound ? ChannelBinding.NotOffered : own;
         return binding is not null;
     }
 

@@ -54,6 +54,8 @@ public sealed partial class BackendLogin
         Failed,
     }
 
+    public AuthPolicy Policy { get; init; } = AuthPolicy.Default;
+
     /// <summary>Settings that the server reported, in order; a repeated one counts by its last value.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Parameters => _parameters;
 

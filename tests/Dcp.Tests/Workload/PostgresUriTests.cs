@@ -25,6 +25,16 @@ public sealed class PostgresUriTests
     }
 
     [Fact]
+    public void Npgsql_gets_the_checks_that_libpq_would_make()
+    {
+        var settings = PostgresUri
+            .Parse("postgresql://h/d?ssl=true&sslrootcert=/ca.crt&require_auth=!password,!md5")
+            .Settings;
+
+        Assert.Equal((SslMode.VerifyCA, "None,ScramSHA256"), (settings.SslMode, settings.RequireAuth));
+    }
+
+    [Fact]
     public void Missing_parts_have_the_defaults_of_libpq()
     {
         var settings = PostgresUri.Parse("postgres://me@").Settings;
@@ -130,7 +140,10 @@ public sealed class PostgresUriTests
     [InlineData("postgresql://u:secret@h:0/d", "port '0' is not a number from 1 to 65535")]
     [InlineData("postgresql://u:secret@h:x/d", "port 'x' is not a number from 1 to 65535")]
     [InlineData("postgresql://u:secret@h/d?sslmode=maybe", "sslmode 'maybe' is not disable, allow")]
-    [InlineData("postgresql://u:secret@h/d?sslmode=require&sslrootcert=system", "sslmode 'require' conflicts with")]
+    [InlineData("postgresql://u:secret@h/d?sslmode=require&sslrootcert=system", "requires sslmode=verify-full")]
+    [InlineData("postgresql://u:secret@h/d?sslmode=verify-ca", "needs sslrootcert")]
+    [InlineData("postgresql://u:secret@h/d?sslmode=verify-full&sslcrl=/x", "cannot check revocation lists")]
+    [InlineData("postgresql://u:secret@h/d?ssl_min_protocol_version=TLSv1.3", "not supported by this command")]
     [InlineData("postgresql://u:secret@h/d?channel_binding=1", "channel_binding '1' is not disable, prefer or require")]
     [InlineData("postgresql://u:secret@h/d?ssl=1", "unknown URI parameter 'ssl'; supported parameters: host, port")]
     [InlineData("postgresql://u:secret@h1,h2,h3/d?port=1,2", "has 2 ports for 3 hosts")]

@@ -1,4 +1,5 @@
 using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config;
 
@@ -77,6 +78,15 @@ public sealed record DatabaseConfig
     /// <summary>SQL that runs on each new server before its first use.</summary>
     public string? ConnectQuery { get; init; }
 
+    public AuthPolicy AuthPolicy { get; init; } = AuthPolicy.Default;
+
+    /// <summary>Command-line options for the backend, such as <c>-c search_path=app</c>.</summary>
+    public string? Options { get; init; }
+
+    /// <summary>The startup parameter <c>options</c> of a server; null for none.</summary>
+    public string? StartupOptions =>
+        Cluster is null ? Options : $"--{VirtualCluster.Option}={Cluster} {Options}".TrimEnd();
+
     public BalanceChoice LoadBalanceHosts { get; init; } = BalanceChoice.RoundRobin;
 
     /// <summary>
@@ -145,8 +155,7 @@ public sealed record DatabaseConfig
 
     /// <summary>
     /// Servers that were opened with <paramref name="other"/> may stay in use with this entry. False after a change of
-    /// target, dbname, user, password, connect_query, auth_dbname, auth_query, load_balance_hosts,
-    /// target_session_attrs, follower_reads or quality_of_service. Such servers are closed when they are released.
+    /// the target, the login or the session's defaults. Such servers are closed when they are released.
     /// </summary>
     public bool CanReuseServersOf(DatabaseConfig other) =>
         DbName == other.DbName
@@ -154,6 +163,8 @@ public sealed record DatabaseConfig
         && User == other.User
         && Equals(Password, other.Password)
         && ConnectQuery == other.ConnectQuery
+        && Options == other.Options
+        && AuthPolicy == other.AuthPolicy
         && AuthDbName == other.AuthDbName
         && AuthQuery == other.AuthQuery
         && LoadBalanceHosts == other.LoadBalanceHosts

@@ -66,6 +66,9 @@ public sealed record DcpConfig
     /// <summary>dcp runs in its image, whose health check sees only the clients' port.</summary>
     internal bool IsInContainer { get; init; }
 
+    /// <summary>dcp runs in its image, with the file or the variables of an image of PgBouncer.</summary>
+    internal bool ReplacesPgBouncerImage { get; init; }
+
     /// <summary>The content of auth_hba_file; empty without one.</summary>
     public Hba.HbaRules Hba { get; init; } = Config.Hba.HbaRules.Empty;
 

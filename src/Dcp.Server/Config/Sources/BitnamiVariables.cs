@@ -1,3 +1,4 @@
+using Dcp.Server.Config.Ini;
 using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
@@ -50,7 +51,7 @@ internal static class BitnamiVariables
             entries.Set(setting, entries.Read(variable));
         ReadDatabases(entries, at);
         ReadUsers(entries);
-        if (entries.Read(Password) is null && entries.Find("auth_file") is null && !entries.Problems.HasErrors)
+        if (entries.ReadPassword(Password) is null && entries.Find("auth_file") is null && !entries.Problems.HasErrors)
         {
             if (entries.Find("auth_type")?.Value == "trust")
                 entries.AddUser(GetUser(entries), "");
@@ -65,39 +66,50 @@ internal static class BitnamiVariables
     /// <summary>Reads the users alone. The image adds them even if a pgbouncer.ini is mounted.</summary>
     internal static void ReadUsers(VariableEntries entries)
     {
-        if (entries.Read(Password) is { } password)
-            entries.AddUser(GetUser(entries), password.Value);
+        if (entries.ReadPassword(Password) is { } password)
+            entries.AddUser(GetUser(entries), password);
         entries.AddUsers(entries.Read("PGBOUNCER_USERLIST"));
     }
 
     private static void ReadDatabases(VariableEntries entries, Position at)
     {
-        var name = entries.Read(Database)?.Value ?? "postgres";
+        var name = entries.ReadUnquoted(Database, '"')?.Value ?? "postgres";
         if (name.Contains("://", StringComparison.Ordinal))
         {
             entries.Problems.Error(new Position(Database, 0), "expected a database name; put a URL in DATABASE_URL");
             return;
         }
 
-        var host = entries.Read(Host) ?? new("postgresql", at);
-        var dbName = entries.Read("POSTGRESQL_DATABASE")?.Value;
+        var host = entries.ReadUnquoted(Host) ?? new("postgresql", at);
+        var dbName = entries.ReadUnquoted("POSTGRESQL_DATABASE")?.Value;
         entries.AddDatabase(
             name,
             host.At,
             [
                 ("host", host.Value),
-                ("port", entries.Read("POSTGRESQL_PORT")?.Value),
+                ("port", entries.ReadUnquoted("POSTGRESQL_PORT")?.Value),
                 ("dbname", name == WildcardEntry.Any ? null : dbName),
                 ("user", IsEnabled("PGBOUNCER_SET_DATABASE_USER") ? GetUser(entries) : null),
-                ("password", IsEnabled("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.Read(Password)?.Value : null),
-                ("auth_user", entries.Read("PGBOUNCER_AUTH_USER")?.Value),
-                ("connect_query", entries.Read("PGBOUNCER_CONNECT_QUERY")?.Value),
+                ("password", IsEnabled("PGBOUNCER_SET_DATABASE_PASSWORD") ? entries.ReadPassword(Password) : null),
+                ("auth_user", entries.ReadUnquoted("PGBOUNCER_AUTH_USER")?.Value),
+                ("connect_query", ReadConnectQuery(entries)),
             ]
         );
         for (var i = 0; entries.Read(DsnName(i)) is { } line; i++)
             entries.AddLines(Sections.Databases, line);
 
         bool IsEnabled(string variable) => entries.Read(variable)?.Value.ToLowerInvariant() is "yes" or "true" or "1";
+    }
+
+    /// <summary>
+    /// The image puts the query between single quotes as it is, so its users double those in the query. A query that
+    /// could not work there is taken literally.
+    /// </summary>
+    private static string? ReadConnectQuery(VariableEntries entries)
+    {
+        var query = entries.Read("PGBOUNCER_CONNECT_QUERY")?.Value;
+        var rest = $"'{query}'".AsSpan();
+        return QuotedText.TryRead(ref rest, out var text) && rest.IsEmpty && text.Count('\'') % 2 == 0 ? text : query;
     }
 
     private static string GetUser(VariableEntries entries) => entries.Read("POSTGRESQL_USERNAME")?.Value ?? "postgres";

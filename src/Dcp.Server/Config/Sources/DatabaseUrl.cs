@@ -30,10 +30,10 @@ internal sealed class DatabaseUrl
 
     private string? Read(string text)
     {
-        // SQLAlchemy's URLs name their driver after a plus sign.
+        // SQLAlchemy's URLs name their driver after a plus sign, and Django's and Rails's may begin with postgis.
         if (
             text.Split("://", 2) is not [var scheme, var rest]
-            || scheme.Split('+')[0] is not ("postgresql" or "postgres")
+            || scheme.Split('+')[0] is not ("postgresql" or "postgres" or "postgis")
         )
             return "not a PostgreSQL URL";
         var (location, query) = SplitAt(rest, '?');
@@ -54,9 +54,13 @@ internal sealed class DatabaseUrl
         {
             if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value] || !key.All(IsNameChar))
                 return $"the URL's parameters must be NAME=VALUE pairs: {EncodingHint}";
+            if (key == "sslmode" && value.Length == 0)
+                return "the URL's sslmode is empty";
             SetKey(key, value);
         }
 
+        if (this["host"] is null && _keys.Remove("hostaddr", out var addresses))
+            _keys["host"] = addresses;
         if (this["port"]?.Split(',').All(port => ushort.TryParse(port, out var number) && number > 0) == false)
             return $"the URL's port is not a number from 1 to 65535: {EncodingHint}";
         if (_keys.Values.Any(value => value.Any(char.IsControl)))

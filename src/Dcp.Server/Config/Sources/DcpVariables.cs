@@ -97,7 +97,7 @@ internal static class DcpVariables
 
     private static void AddUser(DatabaseUrl url, Position at, VariableEntries entries)
     {
-        var password = entries.Read(Password)?.Value ?? url["password"];
+        var password = entries.ReadPassword(Password) ?? url["password"];
         if (url["user"] is not { } user)
             return;
         if (password is not null || entries.Find("auth_type")?.Value == "trust")

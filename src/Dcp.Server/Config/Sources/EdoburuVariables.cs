@@ -51,17 +51,17 @@ internal static class EdoburuVariables
         var hasAddress = variables.HasAny("LISTEN_ADDR", "LISTEN_PORT", "DCP_LISTEN_ADDR", "DCP_LISTEN_PORT");
         (string, string?)[] keys =
         [
-            .. s_keys.Select(key => (key, entries.Read(key.ToUpperInvariant())?.Value)),
+            .. s_keys.Select(key => (key, entries.ReadUnquoted(key.ToUpperInvariant())?.Value)),
             ("listen", hasAddress ? null : "0.0.0.0:6432"),
         ];
         var user = entries.Read("DB_USER")?.Value ?? Superuser;
         var texts = ReadUrls(entries);
         UrlEntry.AddAll(texts, entries, url => [.. keys, ("auth_user", url["user"] ?? user)]);
-        if (texts.Length == 0 && entries.Read(Host) is { } host)
+        if (texts.Length == 0 && entries.ReadUnquoted(Host) is { } host)
             entries.AddDatabase(
-                entries.Read("DB_NAME")?.Value ?? WildcardEntry.Any,
+                entries.ReadUnquoted("DB_NAME", '"')?.Value ?? WildcardEntry.Any,
                 host.At,
-                [.. keys, ("host", host.Value), ("port", entries.Read("DB_PORT")?.Value), ("auth_user", user)]
+                [.. keys, ("host", host.Value), ("port", entries.ReadUnquoted("DB_PORT")?.Value), ("auth_user", user)]
             );
         foreach (var setting in s_settings)
             entries.Set(setting, entries.Read(setting.ToUpperInvariant()));
@@ -72,7 +72,7 @@ internal static class EdoburuVariables
     /// <summary>Reads the users alone. The image adds them even if a pgbouncer.ini is mounted.</summary>
     internal static void ReadUsers(VariableEntries entries)
     {
-        var (user, password) = (entries.Read("DB_USER")?.Value, entries.Read("DB_PASSWORD")?.Value);
+        var (user, password) = (entries.Read("DB_USER")?.Value, entries.ReadPassword("DB_PASSWORD"));
         Add(user, password);
         foreach (var url in ReadUrls(entries).Select(text => DatabaseUrl.Parse(text, entries.Problems)))
             Add(url?["user"], url?["password"] ?? password);

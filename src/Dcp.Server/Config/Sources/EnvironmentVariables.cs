@@ -48,9 +48,10 @@ internal sealed partial class EnvironmentVariables
 
     /// <summary>One of the variables, or its form for a file, is set and not empty.</summary>
     internal bool HasAny(params string[] names) =>
-        names.Any(name => this[name] is { Length: > 0 } || this[name + FileSuffix] is { Length: > 0 });
+        names.Any(name => !string.IsNullOrWhiteSpace(this[name] + this[name + FileSuffix]));
 
-    private bool IsOn(string name) => Schema.ValueKinds.Boolean.TryParse(this[name] ?? "", out var isOn) && isOn;
+    private bool IsOn(string name) =>
+        Schema.ValueKinds.Boolean.TryParse(this[name]?.Trim() ?? "", out var isOn) && isOn;
 
     /// <summary>
     /// Kubernetes sets variables for each Service. With one that is called pgbouncer, PGBOUNCER_PORT is

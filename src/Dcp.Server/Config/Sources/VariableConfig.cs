@@ -6,8 +6,12 @@ internal static class VariableConfig
     /// <param name="file">The configuration file that the variables add to; null for none.</param>
     internal static VariableEntries Read(string? file, EnvironmentVariables variables, ProblemList problems)
     {
-        VariableEntries entries = new(variables, problems);
         var mayUseImageVariables = variables.IsInContainer && !DcpVariables.SpecifiesDatabase(variables);
+        VariableEntries entries = new(variables, problems)
+        {
+            HasFile = file is not null,
+            ReplacesPgBouncerImage = mayUseImageVariables && Path.GetFileName(file) is null or "pgbouncer.ini",
+        };
         if (file is null && !mayUseImageVariables)
             DcpVariables.SetDefaults(entries);
         else if (file is null && BitnamiVariables.SpecifiesDatabase(variables))

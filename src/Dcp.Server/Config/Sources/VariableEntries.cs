@@ -17,6 +17,12 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
 
     internal ProblemList Problems => problems;
 
+    /// <summary>The variables add to a configuration file.</summary>
+    internal bool HasFile { get; init; }
+
+    /// <inheritdoc cref="DcpConfig.ReplacesPgBouncerImage"/>
+    internal bool ReplacesPgBouncerImage { get; init; }
+
     internal IEnumerable<IniEntry> All => _entries.Values;
 
     /// <summary>The users that variables name. Those of auth_file come first.</summary>
@@ -35,14 +41,36 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
             : name;
 
     /// <summary>
-    /// Reads a variable, or the file that NAME_FILE names. Null if neither is set, or after an error.
+    /// Reads a variable, or the file that NAME_FILE names. Null if neither is set, or after an error. As in a line of a
+    /// file, white space around the value does not count.
     /// </summary>
     /// <param name="mayBeEmpty">An empty value counts. Compose passes one for each variable that is not set.</param>
     internal Variable? Read(string name, bool mayBeEmpty = false)
     {
-        if (!_read.TryGetValue(name, out var variable))
-            _read[name] = variable = ReadValueOrFile(name);
-        return mayBeEmpty || variable is { Value.Length: > 0 } ? variable : null;
+        // Leading line breaks stay, so that errors have the right line number.
+        var variable = ReadOnce(name);
+        var value = variable?.Value.TrimEnd().TrimStart(' ', '\t');
+        return value is null || (value.Length == 0 && !mayBeEmpty) ? null : variable! with { Value = value };
+    }
+
+    /// <summary>Reads a variable in which white space counts. Null if it is empty.</summary>
+    internal string? ReadPassword(string name) => ReadOnce(name) is { Value: { Length: > 0 } value } ? value : null;
+
+    /// <summary>
+    /// Reads a variable that an image of PgBouncer puts into a line of [databases] as it is, so that its users may have
+    /// quoted it.
+    /// </summary>
+    /// <param name="quote">A double quote for an entry's name, and a single one for a key's value.</param>
+    internal Variable? ReadUnquoted(string name, char quote = '\'')
+    {
+        var variable = Read(name);
+        var rest = (variable?.Value).AsSpan();
+        return rest.StartsWith(quote) && QuotedText.TryRead(ref rest, out var text) && rest.IsEmpty
+            ? variable! with
+            {
+                Value = text,
+            }
+            : variable;
     }
 
     /// <summary>Sets a setting of [pgbouncer]; nothing if the value is null.</summary>
@@ -93,11 +121,18 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
             Users = UserList.Parse(lines.Value, lines.At.File, problems).Union(Users);
     }
 
+    private Variable? ReadOnce(string name)
+    {
+        if (!_read.TryGetValue(name, out var variable))
+            _read[name] = variable = ReadValueOrFile(name);
+        return variable;
+    }
+
     private Variable? ReadValueOrFile(string name)
     {
         var value = variables[name];
         Position at = new(name + EnvironmentVariables.FileSuffix, 0);
-        if (variables[at.File] is not { Length: > 0 } path)
+        if (variables[at.File]?.Trim() is not { Length: > 0 } path)
             return value is null ? null : new Variable(value, new Position(name, 0));
         if (value is { Length: > 0 })
         {

@@ -45,7 +45,11 @@ internal static class DirectLogin
             user ??= entry.User!;
             var secret = await GetSecretAsync(config, entry, target, user);
             using CancellationTokenSource timeout = new(s_timeout);
-            var settings = CreateSettings(config, target, user, GetDatabase(entry)) with { Secret = secret };
+            var settings = CreateSettings(config, target, user, GetDatabase(entry)) with
+            {
+                Secret = secret,
+                AuthPolicy = entry.AuthPolicy,
+            };
             using var client = await SimpleQueryClient.ConnectAsync(settings, timeout.Token);
             return await action(client, timeout.Token);
         });

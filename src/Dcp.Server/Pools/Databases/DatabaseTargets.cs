@@ -175,6 +175,7 @@ internal static class DatabaseTargets
         )
         {
             MayLackDatabase = database.Config.IsAuto,
+            AuthPolicy = database.Config.AuthPolicy,
         };
     }
 }

@@ -65,6 +65,9 @@ internal static class SideConnection
             entry.DbName,
             tls.GetForCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
             tls.Mode is not (SslMode.Allow or SslMode.Prefer)
-        );
+        )
+        {
+            AuthPolicy = entry.AuthPolicy,
+        };
     }
 }

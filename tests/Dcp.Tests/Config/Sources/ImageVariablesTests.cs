@@ -152,6 +152,59 @@ public sealed class ImageVariablesTests : IDisposable
         Assert.DoesNotContain("secret", problem, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("SET statement_timeout = ''3s''", "SET statement_timeout = '3s'")]
+    [InlineData("SET search_path = ''''", "SET search_path = ''")]
+    [InlineData("SET search_path = ''", "SET search_path = ''")]
+    public void Bitnamis_connect_query_has_doubled_quotes(string variable, string query) =>
+        Assert.Equal(
+            query,
+            EnvironmentConfig
+                .LoadValid(null, With("POSTGRESQL_PASSWORD=secret", $"PGBOUNCER_CONNECT_QUERY={variable}"))
+                .Entries.Single()
+                .ConnectQuery
+        );
+
+    [Theory]
+    [InlineData(" ")]
+    [InlineData("\n")]
+    [InlineData("\r")]
+    public void White_space_counts_only_in_a_password(string end)
+    {
+        string[] variables =
+        [
+            "DB_HOST=db",
+            "DB_NAME=shop",
+            "DB_USER=app",
+            "POOL_MODE= statement",
+            "DCP_MAX_CLIENT_CONN=7",
+            "AUTH_USER=",
+        ];
+
+        var config = EnvironmentConfig.LoadValid(null, With([.. variables.Select(one => one + end), "DB_PASSWORD=x "]));
+
+        Assert.Equal(
+            ("db", PoolMode.Statement, 7, "x "),
+            (
+                config.Databases["shop"].Host,
+                config.Pooler.PoolMode,
+                config.Pooler.MaxClientConn,
+                config.Secrets.Find("app")!.Text
+            )
+        );
+    }
+
+    [Fact]
+    public void Names_and_keys_may_be_quoted_as_in_a_file()
+    {
+        var config = EnvironmentConfig.LoadValid(
+            null,
+            With("DB_HOST=db", "DB_USER=a", "DB_PASSWORD=b", "DB_NAME=\"my shop\"", "TIMEZONE='Asia/Tokyo'")
+        );
+
+        Assert.Equal("Asia/Tokyo", config.Databases["my shop"].TimeZone);
+    }
+
     [Fact]
     public void Bitnamis_password_is_required() =>
         Assert.Equal(

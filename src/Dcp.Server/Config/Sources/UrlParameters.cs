@@ -1,0 +1,158 @@
+using Dcp.Client;
+using Dcp.Server.Config.Schema;
+
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// Translates a URL's parameters to the settings and entry keys that have libpq's effect. Each other parameter gets a
+/// warning, or an error if the connection would be less secure without it.
+/// </summary>
+internal sealed class UrlParameters
+{
+    /// <summary>libpq's parameters that are settings of the whole process here.</summary>
+    private static readonly Dictionary<string, string> s_settings = new(StringComparer.Ordinal)
+    {
+        ["sslmode"] = "server_tls_sslmode",
+        ["sslrootcert"] = "server_tls_ca_file",
+        ["sslcert"] = "server_tls_cert_file",
+        ["sslkey"] = "server_tls_key_file",
+        ["sslnegotiation"] = "server_tls_sslnegotiation",
+        ["connect_timeout"] = "server_connect_timeout",
+    };
+
+    private static readonly string[] s_tlsVersions = ["tlsv1", "tlsv1.1", "tlsv1.2", "tlsv1.3"];
+
+    private readonly OrderedDictionary<string, string> _parameters;
+    private readonly VariableEntries _entries;
+    private readonly Position _at;
+
+    internal UrlParameters(DatabaseUrl url, Position at, VariableEntries entries)
+    {
+        (_parameters, _at, _entries) = (new(url.Keys, StringComparer.Ordinal), at, entries);
+
+        // With a file, its settings take the place of libpq's defaults.
+        if (LibpqSecurity.Resolve(_parameters, name => entries.HasFile ? null : entries.Variables[name]) is { } error)
+        {
+            entries.Problems.Error(at, error);
+            return;
+        }
+
+        CheckAuthority();
+        ReadTlsVersions();
+        ReadHostOrder();
+        if (_parameters.Remove("fallback_application_name", out var fallback))
+            _parameters.TryAdd("application_name", fallback);
+        foreach (var (name, value) in _parameters.Where(pair => !NeedsNoTranslation(pair.Key, pair.Value)))
+            Translate(name, value, url[name] is null ? FindVariable(name) : null);
+    }
+
+    /// <summary>The settings of [pgbouncer], each with the parameter that it comes from.</summary>
+    internal List<(string Parameter, string Setting, Variable Value)> Settings { get; } = [];
+
+    /// <summary>The keys of the entry in [databases].</summary>
+    internal List<(string Key, string? Value)> Keys { get; } = [];
+
+    /// <summary>The parameter is handled elsewhere, or asks for what dcp does anyway.</summary>
+    private static bool NeedsNoTranslation(string name, string value) =>
+        (name, value)
+            is
+                ("user" or "password", _)
+                or
+                ("dbname", WildcardEntry.Any)
+                or
+                ("sslrootcert", LibpqSecurity.SystemAuthorities)
+                or
+                ("gssencmode", "disable")
+                or
+                ("sslcompression" or "requiressl", "0")
+                or
+                ("sslsni", "1")
+                or
+                ("min_protocol_version" or "max_protocol_version", "3.0")
+                or
+                ("client_encoding", "auto");
+
+    private static string GetHint(string name) =>
+        name switch
+        {
+            "keepalives" or "keepalives_idle" or "keepalives_interval" or "keepalives_count" or "tcp_user_timeout" =>
+                ": use dcp's tcp_ settings",
+            "passfile" => ": set DCP_DATABASE_PASSWORD_FILE",
+            "sslpassword" => ": the key must not be encrypted",
+            "hostaddr" => ": dcp resolves the host's name",
+            _ => "",
+        };
+
+    private void Translate(string name, string value, Position? variable)
+    {
+        if (s_settings.TryGetValue(name, out var setting))
+            Settings.Add((name, setting, new(value, variable ?? _at)));
+        else if (DatabaseKeys.All.Any(known => known.Name == name))
+            Keys.Add((name, value));
+        else if (name == "ssl" && value is not ("false" or "0" or "disable" or "allow" or "prefer"))
+            _entries.Problems.Error(_at, "URL parameter ssl must be true: use sslmode for other modes");
+        else if (LibpqSecurity.FindSimilar(name) is { } similar && similar != name)
+            _entries.Problems.Error(
+                _at,
+                $"unknown URL parameter {SettingsTable.Truncate(name)}; did you mean {similar}?"
+            );
+        else
+            _entries.Problems.Warning(_at, $"URL parameter {SettingsTable.Truncate(name)} is ignored{GetHint(name)}");
+    }
+
+    private Position? FindVariable(string parameter) =>
+        LibpqSecurity.GetVariable(parameter) is { } name && !_entries.HasFile && _entries.Variables.HasAny(name)
+            ? new Position(name, 0)
+            : null;
+
+    private void CheckAuthority()
+    {
+        var hasOtherSource =
+            _entries.HasFile || _entries.Variables.HasAny("DCP_SERVER_TLS_CA_FILE", "SERVER_TLS_CA_FILE");
+        switch (_parameters.GetValueOrDefault("sslmode"), _parameters.ContainsKey("sslrootcert"))
+        {
+            case ("verify-ca", false) when !hasOtherSource:
+                _entries.Problems.Error(_at, LibpqSecurity.MissingAuthority);
+                break;
+
+            // In these modes, libpq answers an untrusted certificate by connecting without TLS.
+            case ("allow" or "prefer", true):
+            case (null, true) when !_entries.HasFile && !HasModeVariable():
+                _entries.Problems.Warning(_at, "sslrootcert has no effect unless sslmode is require or stricter");
+                break;
+        }
+
+        bool HasModeVariable() => _entries.Variables.HasAny("DCP_SERVER_TLS_SSLMODE", "SERVER_TLS_SSLMODE");
+    }
+
+    private void ReadTlsVersions()
+    {
+        const string Min = "ssl_min_protocol_version";
+        const string Max = "ssl_max_protocol_version";
+        if (!(_parameters.Remove(Min, out var min) | _parameters.Remove(Max, out var max)))
+            return;
+        var first = Array.IndexOf(s_tlsVersions, min?.ToLowerInvariant() ?? "tlsv1.2");
+        var last = Array.IndexOf(s_tlsVersions, max?.ToLowerInvariant() ?? "tlsv1.3");
+        if (first < 0 || last < first)
+        {
+            _entries.Problems.Error(_at, $"{Min} and {Max} must be a range within TLSv1 to TLSv1.3");
+            return;
+        }
+
+        var versions = s_tlsVersions[first..(last + 1)].Select(version => version == "tlsv1" ? "tlsv1.0" : version);
+        Settings.Add((min is null ? Max : Min, "server_tls_protocols", new(string.Join(',', versions), _at)));
+    }
+
+    private void ReadHostOrder()
+    {
+        // libpq starts at the first host each time. An entry's "disable" would stay on a standby after one failure.
+        var order = _parameters.GetValueOrDefault("load_balance_hosts");
+        var asksForCluster = _parameters.Keys.Any(name => name is "flavor" or "node_list" or "locality");
+        if (order == "disable" || (order is null && !asksForCluster))
+            _parameters["load_balance_hosts"] = "first";
+
+        // libpq's timeout is for each host, and dcp's for all of them.
+        if (int.TryParse(_parameters.GetValueOrDefault("connect_timeout"), out var seconds))
+            _parameters["connect_timeout"] = $"{Math.Max(seconds, 0L) * _parameters["host"].Split(',').Length}";
+    }
+}
