@@ -84,21 +84,12 @@ internal sealed class DemoRun : IAsyncDisposable
     }
 
     /// <summary>Waits until none of its processes and temporary files is left; fails after two minutes.</summary>
-    public async Task AssertNothingLeftAsync()
-    {
-        var start = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            string[] left = [.. ListProcesses(), .. Directory.EnumerateFileSystemEntries(TempPath)];
-            if (left.Length == 0)
-                return;
-            Assert.True(
-                Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(2),
-                $"left behind: {string.Join(", ", left)}"
-            );
-            await Task.Delay(50, Cancellation);
-        }
-    }
+    public Task AssertNothingLeftAsync() =>
+        Eventually.MatchAsync(
+            () => Task.FromResult<string[]>([.. ListProcesses(), .. Directory.EnumerateFileSystemEntries(TempPath)]),
+            left => left.Length == 0,
+            seconds: 120
+        );
 
     public ValueTask DisposeAsync()
     {

@@ -1,3 +1,4 @@
+using Dcp.SystemTests.Support;
 using Dcp.Workload.Database;
 
 namespace Dcp.SystemTests.Demo;
@@ -82,11 +83,10 @@ public sealed class GuardedProcessTests
     private static async Task WaitUntilReadyAsync(string directory)
     {
         var log = Path.Combine(directory, "log");
-        while (
-            !File.Exists(log)
-            || !(await File.ReadAllTextAsync(log, Cancellation)).Contains("ready", StringComparison.Ordinal)
-        )
-            await Task.Delay(10, Cancellation);
+        await Eventually.TrueAsync(async () =>
+            File.Exists(log)
+            && (await File.ReadAllTextAsync(log, Cancellation)).Contains("ready", StringComparison.Ordinal)
+        );
     }
 
     private static Task<GuardedProcess> Start(string directory, TimeSpan limit, string script) =>
