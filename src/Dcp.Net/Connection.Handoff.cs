@@ -32,7 +32,7 @@ public abstract partial class Connection
         ApplySendError();
         Owner = null;
         _onHandedOff = onHandedOff;
-        _pendingMove = s_handoff;
+        _pendingMove = PendingMove.Handoff;
         if (_receiveState == ReceiveState.On)
             PauseReceiving();
         else if (_receiveState == ReceiveState.Off)

@@ -206,9 +206,4 @@ public abstract partial class Connection
             move.OnArrived(this);
         });
     }
-
-    private sealed record PendingMove(Reactor Target, Action<Connection> OnArrived);
-
-    /// <summary>For connections that leave the process, and do not arrive at another reactor.</summary>
-    private static readonly PendingMove s_handoff = new(null!, _ => { });
 }

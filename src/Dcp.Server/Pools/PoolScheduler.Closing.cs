@@ -32,7 +32,7 @@ internal sealed partial class PoolScheduler
         Overload.OnHeartbeat(now);
         List<PoolDecision> closing = [];
         var idleTimeout = _time.ToTicks(_settings.ServerIdleTimeout);
-        foreach (var server in _shared.Idle)
+        foreach (var server in Shared.Idle)
         {
             if (GetCloseReason(server, now, closing.Count) is { } reason)
             {
@@ -77,7 +77,7 @@ internal sealed partial class PoolScheduler
     {
         PooledServer[] idle =
         [
-            .. _shared.Idle.Where(server => target is null || ReferenceEquals(server.TargetState, target)),
+            .. Shared.Idle.Where(server => target is null || ReferenceEquals(server.TargetState, target)),
         ];
         foreach (var server in idle)
             Move(server, ServerState.Active);
@@ -87,7 +87,7 @@ internal sealed partial class PoolScheduler
     /// <summary>Removes the server that has been idle longest, to be closed. Null if none is idle.</summary>
     internal PooledServer? EvictOldestIdle(string reason)
     {
-        if (_shared.PeekIdle(oldest: true) is not { } oldest)
+        if (Shared.PeekIdle(oldest: true) is not { } oldest)
             return null;
         oldest.CloseReason ??= reason;
         Move(oldest, ServerState.Active);

@@ -18,12 +18,7 @@ internal sealed partial class PoolScheduler
     private readonly int _reactorCount;
     private readonly LoginBackoff _loginBackoff;
     private readonly WaitQueue _queue;
-
-    /// <summary>Servers by kind (<see cref="ServerKind"/>).</summary>
-    private readonly ServerLists _shared;
-    private readonly ServerLists _dedicated = new(0);
-    private readonly ServerLists _inherited = new(0);
-    private readonly ServerLists _listening = new(0);
+    private readonly PoolServers _servers;
     private PoolerSettings _settings;
     private ServerLifetimePolicy _lifetime;
     private long _checkDelay;
@@ -54,7 +49,7 @@ internal sealed partial class PoolScheduler
         _loginBackoff = new LoginBackoff(time);
         _queue = new WaitQueue(reactorCount);
         Overload = new OverloadController(_queue, time);
-        _shared = new ServerLists(reactorCount);
+        _servers = new PoolServers(reactorCount);
         _settings = settings;
         Settings = settings;
         if (settings.AutoSize is { } bounds)
@@ -104,7 +99,7 @@ internal sealed partial class PoolScheduler
 
     /// <summary>The number of shared servers, and the times of the one that has been idle longest, if any.</summary>
     internal (int Count, (long ConnectedAt, long IdleSince)? Idle) EvictionInfo =>
-        (_shared.Count, _shared.PeekIdle(oldest: true) is { } idle ? (idle.ConnectedAt, idle.IdleSince) : null);
+        (Shared.Count, Shared.PeekIdle(oldest: true) is { } idle ? (idle.ConnectedAt, idle.IdleSince) : null);
 
     /// <summary>The time at which <see cref="OnHeartbeat"/> first saw neither client nor server.</summary>
     internal long? UnusedSince { get; private set; }
@@ -120,20 +115,20 @@ internal sealed partial class PoolScheduler
     }
 
     /// <summary>All servers except those that listen: first the shared ones, in the order of opening.</summary>
-    internal IEnumerable<PooledServer> Servers => _shared.All.Concat(_dedicated.All).Concat(_inherited.All);
+    internal IEnumerable<PooledServer> Servers => _servers.All;
 
-    internal IReadOnlyList<PooledServer> Listening => _listening.All;
+    internal IReadOnlyList<PooledServer> Listening => _servers[ServerKind.Listening].All;
 
     /// <summary>The number of <see cref="Servers"/> in this state.</summary>
-    internal int CountInState(ServerState state) =>
-        _shared.CountInState(state) + _dedicated.CountInState(state) + _inherited.CountInState(state);
+    internal int CountInState(ServerState state) => _servers.CountInState(state);
 
-    internal int CountNeedingCheck(long now) => _shared.Idle.Count(server => NeedsCheck(server, now));
+    internal int CountNeedingCheck(long now) => Shared.Idle.Count(server => NeedsCheck(server, now));
 
-    /// <summary>The number of servers that the pool's size counts.</summary>
-    private int OpenCount => _shared.Count + _dedicated.Count;
+    private int OpenCount => _servers.OpenCount;
 
-    internal int InUseCount => OpenCount - _shared.IdleCount;
+    private ServerLists Shared => _servers.Shared;
+
+    internal int InUseCount => OpenCount - Shared.IdleCount;
 
     private bool IsAtMaxOpen => _maxOpen > 0 && OpenCount >= _maxOpen;
 
@@ -145,20 +140,17 @@ internal sealed partial class PoolScheduler
 
     /// <summary>No idle server can be used and none opened: the usual state when clients wait.</summary>
     private bool IsSaturated =>
-        (_shared.IdleCount == 0 || IsAtMaxInUse)
+        (Shared.IdleCount == 0 || IsAtMaxInUse)
         && _maxOpen > 0
         && OpenCount >= _maxOpen + ReserveSize
         && _queue.HasOnlyShared;
-
-    /// <summary>A server is being closed because another client needs its slot.</summary>
-    private bool IsEvicting => _shared.All.Any(server => PoolReason.IsEviction(server.CloseReason));
 
     /// <summary>
     /// Number of positions by which a client may overtake one on another reactor. No client waits for more than twice
     /// as many as were before it. Without this, servers would always move, and all to the same reactor: clients that
     /// arrive together also wait together, and the reactors would work in turns.
     /// </summary>
-    private int MaxOvertake => Math.Max(2 * _shared.Count, _queue.Count);
+    private int MaxOvertake => Math.Max(2 * Shared.Count, _queue.Count);
 
     /// <summary>Gives a client that wants a server an idle one, or lets it wait.</summary>
     internal PoolDecision Acquire(Waiter client, long now)
@@ -168,7 +160,12 @@ internal sealed partial class PoolScheduler
         {
             if (_queue.Count == 0 && !_constraints.IsPaused && !IsAtMaxInUse && FindIdle(client, now) is { } server)
                 return Assign(server, client, now);
-            if (client.IsInLogin && !_loginBackoff.IsUnavailable && _loginBackoff.IsBackingOff(now) && !HasLiveServer)
+            if (
+                client.IsInLogin
+                && !_loginBackoff.IsUnavailable
+                && _loginBackoff.IsBackingOff(now)
+                && !_servers.HasLiveServer
+            )
             {
                 var failure = _loginBackoff.Failure!;
                 client.Failure = failure with
@@ -221,7 +218,7 @@ internal sealed partial class PoolScheduler
         LastResponseAt = Math.Max(LastResponseAt, server.QuietSince);
         if ((_constraints.IsLimitExceeded ? PoolReason.AboveShare : GetCloseReason(server, now)) is { } reason)
             return PoolDecision.Close(server, reason);
-        if (_constraints.TryYield(server, _shared.Count == 1, _queue.Count > 0, now) is { } limit)
+        if (_constraints.TryYield(server, Shared.Count == 1, _queue.Count > 0, now) is { } limit)
             return PoolDecision.Close(server, PoolReason.EvictedFor(limit));
         var canAssign = _queue.Count > 0 && (_maxInUse == 0 || InUseCount <= _maxInUse);
         var next = canAssign
@@ -261,7 +258,7 @@ internal sealed partial class PoolScheduler
                 return Assign(server, first, now);
             }
 
-            if (_shared.PeekIdle(_isRoundRobin) is { } stale && _queue.Count > CountBeingChecked())
+            if (Shared.PeekIdle(_isRoundRobin) is { } stale && _queue.Count > _servers.CountBeingChecked())
             {
                 stale.IsBeingChecked = true;
                 Move(stale, ServerState.Tested);
@@ -304,7 +301,7 @@ internal sealed partial class PoolScheduler
         var pause = _loginBackoff.OnFailure(failure, maxDelay, now);
         var shouldFail =
             !failure.IsUnreachable
-            && !HasLiveServer
+            && !_servers.HasLiveServer
             && _loginBackoff.TryReport(failure, _settings.ServerLoginRetry, now);
         return new PoolDecision(shouldFail ? PoolAction.Fail : PoolAction.Wait, PoolReason.LoginBackoff)
         {
@@ -336,7 +333,7 @@ internal sealed partial class PoolScheduler
     internal void Adopt(PooledServer server)
     {
         _loginBackoff.OnSuccess();
-        GetLists(server.Kind).Add(server);
+        _servers[server.Kind].Add(server);
         Move(server, ServerState.Active);
     }
 
@@ -347,35 +344,17 @@ internal sealed partial class PoolScheduler
     internal bool NeedsCheck(PooledServer server, long now) =>
         server.State == ServerState.Idle && now - server.IdleSince >= _checkDelay;
 
-    private ServerLists GetLists(ServerKind kind) =>
-        kind switch
-        {
-            ServerKind.Shared => _shared,
-            ServerKind.Dedicated => _dedicated,
-            ServerKind.Listening => _listening,
-            _ => _inherited,
-        };
-
-    /// <summary>
-    /// There is a server for waiting clients, which is neither one client's own nor about to be closed.
-    /// </summary>
-    private bool HasLiveServer =>
-        _shared.All.Any(server => server.State != ServerState.New && server.CloseReason is null);
-
-    private int CountBeingChecked() =>
-        _shared.CountInState(ServerState.Tested) == 0 ? 0 : _shared.Tested.Count(server => server.IsBeingChecked);
-
     /// <summary>
     /// An idle server that needs no check, preferably on the client's reactor. With round robin it is the next one in
     /// turn, so that all have the same load.
     /// </summary>
     private PooledServer? FindIdle(Waiter client, long now)
     {
-        if (_shared.IdleCount == 0)
+        if (Shared.IdleCount == 0)
             return null;
-        var found = _isRoundRobin && client.PreferredServerId == 0 ? null : _shared.FindIdleFor(client);
+        var found = _isRoundRobin && client.PreferredServerId == 0 ? null : Shared.FindIdleFor(client);
         if (found is null || NeedsCheck(found, now))
-            found = _shared.PeekIdle(_isRoundRobin);
+            found = Shared.PeekIdle(_isRoundRobin);
         return found is null || NeedsCheck(found, now) ? null : found;
     }
 
@@ -396,7 +375,7 @@ internal sealed partial class PoolScheduler
         IsAtMaxOpen
         && _queue.First(ServerKind.Dedicated) is { } dedicated
         && (next is null || dedicated.Sequence < next.Sequence)
-        && !IsEvicting;
+        && !_servers.IsEvicting;
 
     /// <summary>
     /// Opens a server for this client, the first of its kind in the queue, as far as the limits allow.
@@ -406,8 +385,8 @@ internal sealed partial class PoolScheduler
         var reason = PoolReason.ClientWaiting;
         if (client.Kind == ServerKind.Shared)
         {
-            var opening = _shared.CountInState(ServerState.New);
-            if (_queue.Count <= opening + CountBeingChecked())
+            var opening = Shared.CountInState(ServerState.New);
+            if (_queue.Count <= opening + _servers.CountBeingChecked())
                 return PoolDecision.Wait(PoolReason.EnoughPending);
             if (!_loginBackoff.CanStartLogin(opening, now))
                 return PoolDecision.Wait(PoolReason.LoginBackoff);
@@ -425,7 +404,7 @@ internal sealed partial class PoolScheduler
             return new PoolDecision(PoolAction.Evict, PoolReason.Full, Client: client);
         }
 
-        var isFirst = client.Kind == ServerKind.Listening || GetLists(client.Kind).Count == 0;
+        var isFirst = client.Kind == ServerKind.Listening || _servers[client.Kind].Count == 0;
         if (TryAcquireSlot(client.Kind, isFirst ? SlotPriority.FirstServer : SlotPriority.Additional) is { } blocker)
             return blocker with { Client = client };
         if (client.Kind == ServerKind.Shared)
@@ -440,7 +419,7 @@ internal sealed partial class PoolScheduler
 
     private PoolDecision OpenForMinimum(long now)
     {
-        if (!_loginBackoff.CanStartLogin(_shared.CountInState(ServerState.New), now))
+        if (!_loginBackoff.CanStartLogin(Shared.CountInState(ServerState.New), now))
             return PoolDecision.Wait(PoolReason.LoginBackoff);
         var isBelowMinimum = OpenCount < _constraints.MinServers;
         // Other clients have taken the slots of the servers that were closed to be moved.
@@ -483,7 +462,7 @@ internal sealed partial class PoolScheduler
 
         if (blocker.Client!.Kind != ServerKind.Shared)
         {
-            if (IsEvicting)
+            if (_servers.IsEvicting)
                 return PoolDecision.Wait(blocker.Reason);
             var reason = PoolReason.EvictedFor(blocker.Limit);
             if (EvictOldestIdle(reason) is { } idle)
@@ -496,7 +475,7 @@ internal sealed partial class PoolScheduler
     private PoolDecision BeginOpen(int reactorIndex, Waiter? client, string reason)
     {
         var server = _constraints.CreateServer(reactorIndex, client);
-        GetLists(server.Kind).Add(server);
+        _servers[server.Kind].Add(server);
         return new PoolDecision(PoolAction.Open, reason, server, client);
     }
 
@@ -516,5 +495,5 @@ internal sealed partial class PoolScheduler
         return _lifetime.TryRetire(server, _maxOpen, now) ? PoolReason.LifetimeExpired : null;
     }
 
-    private void Move(PooledServer server, ServerState to) => GetLists(server.Kind).Move(server, to);
+    private void Move(PooledServer server, ServerState to) => _servers[server.Kind].Move(server, to);
 }

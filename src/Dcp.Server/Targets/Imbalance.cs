@@ -44,4 +44,10 @@ internal static class Imbalance
             ? new RebalanceMove(from, to, Math.Max(1, (int)Math.Round(maxSurplus)))
             : null;
     }
+
+    /// <summary>Finds connections that are farther away than necessary, and should all move.</summary>
+    internal static RebalanceMove? FindDistant(TargetState[] targets, TargetState nearest) =>
+        Array.Find(targets, target => target.Distance > nearest.Distance && target.ActiveCount > 0) is { } distant
+            ? new RebalanceMove(distant, nearest, distant.ActiveCount)
+            : null;
 }

@@ -355,14 +355,13 @@ internal sealed partial class TargetSet
         }
 
         UpdateUptime();
-        _services.Log.TargetChangedByAgent(
-            $"{Name}/{targetState.Name}",
-            targetState.IsUp
-                ? targetState.IsAvailable
-                    ? "UP"
-                    : "DRAIN"
-                : "DOWN"
-        );
+        var state = (targetState.IsUp, targetState.IsAvailable) switch
+        {
+            (false, _) => "DOWN",
+            (_, false) => "DRAIN",
+            _ => "UP",
+        };
+        _services.Log.TargetChangedByAgent($"{Name}/{targetState.Name}", state);
         _services.OnChanged?.Invoke(targetState);
     }
 

@@ -235,28 +235,11 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             var count = CollectCandidates(new BalanceRequest(RequiredRole: requiredRole), backups: false, out _);
-            return count == 0
-                ? null
-                : FindDistantConnections(count) ?? (count < 2 ? null : Imbalance.Find(_candidates.AsSpan(0, count)));
+            if (count == 0)
+                return null;
+            var distant = PreferredLocality is null ? null : Imbalance.FindDistant(_members, _candidates[0].Target);
+            return distant ?? (count < 2 ? null : Imbalance.Find(_candidates.AsSpan(0, count)));
         }
-    }
-
-    /// <summary>
-    /// Finds connections that are farther away than necessary, and should all move. Under the lock, after
-    /// <see cref="CollectCandidates"/>.
-    /// </summary>
-    private RebalanceMove? FindDistantConnections(int count)
-    {
-        if (PreferredLocality is null)
-            return null;
-        var nearest = _candidates[0].Target;
-        foreach (var targetState in _members)
-        {
-            if (targetState.Distance > nearest.Distance && targetState.ActiveCount > 0)
-                return new RebalanceMove(targetState, nearest, targetState.ActiveCount);
-        }
-
-        return null;
     }
 
     /// <summary>Counts a connection to the chosen target. Under the lock.</summary>

@@ -21,7 +21,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
         config.Userlist[Users.Admin] = Secret;
         await using var pooler = await DcpProcess.StartAsync(config);
         var entry = $"{pooler.Port}:pgbouncer:{Users.Admin}";
-        (string Text, bool LetsIn)[] files =
+        (string Text, bool IsAccepted)[] files =
         [
             ($"127.0.0.1:{entry}:{Escaped}\n", true),
             ($"127.0.0.1:{entry}:{Escaped}\r\n", true),
@@ -44,11 +44,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
                 ["--no-psqlrc", "--no-password", Conninfo(pooler), "-c", "SHOW VERSION"],
                 path
             );
-            var admin = await RunWithFileAsync(
-                await DcpBinary.PathAsync(),
-                ["admin", Conninfo(pooler), "SHOW VERSION"],
-                path
-            );
+            var admin = await RunAdminAsync(pooler, path);
 
             Assert.True((psql.ExitCode == 0) == isAccepted, $"libpq, {text}: {psql.Error}");
             Assert.True((admin.ExitCode == 0) == isAccepted, $"dcp, {text}: {admin.Error}");
@@ -64,11 +60,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
         );
         fromNamedFile.EnsureSuccess();
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
-        var fromReadableFile = await RunWithFileAsync(
-            await DcpBinary.PathAsync(),
-            ["admin", Conninfo(pooler), "SHOW VERSION"],
-            path
-        );
+        var fromReadableFile = await RunAdminAsync(pooler, path);
         Assert.Equal(3, fromReadableFile.ExitCode);
         Assert.StartsWith(
             $"dcp: password file \"{path}\" has group or world access; permissions should be u=rw (0600) or less\n",
@@ -78,11 +70,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
 
         await File.WriteAllTextAsync(path, "*:*:*:*:wrong", TestContext.Current.CancellationToken);
         File.SetUnixFileMode(path, UnixFileMode.UserRead);
-        var wrong = await RunWithFileAsync(
-            await DcpBinary.PathAsync(),
-            ["admin", Conninfo(pooler), "SHOW VERSION"],
-            path
-        );
+        var wrong = await RunAdminAsync(pooler, path);
         Assert.EndsWith(
             $"SASL authentication failed (the password is from \"{path}\")\n",
             wrong.Error,
@@ -92,6 +80,9 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
 
     private static string Conninfo(PoolerProcess pooler) =>
         $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin} sslmode=disable";
+
+    private static async Task<ToolResult> RunAdminAsync(PoolerProcess pooler, string file) =>
+        await RunWithFileAsync(await DcpBinary.PathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], file);
 
     private static Task<ToolResult> RunWithFileAsync(string program, string[] arguments, string file) =>
         Tool.RunAsync(

@@ -165,38 +165,7 @@ public sealed class ImportTests(PostgresFixture postgres)
                 server node3 127.0.0.1:{{c.Port}} maxconn 100 check port {{pageC.Port}}
             """;
         await using var balancers = await BalancerPair.StartAsync(
-            $$"""
-            global
-                maxconn 1000
-                stats socket /tmp/dcp-test-{stats} mode 600 level admin
-            defaults unused
-                mode http
-            defaults databases
-                log global
-                mode tcp
-                retries 2
-                timeout client 30m
-                timeout connect 4s
-                timeout server 30m
-                timeout check 10s
-                default-server inter 2s fastinter 200 downinter 200 fall 3 rise 2 on-marked-down shutdown-sessions
-            listen primary from databases
-                bind 127.0.0.1:{primary} name writes
-                option httpchk OPTIONS /primary
-                http-check expect status 200
-            {{servers}}
-            listen standbys from databases
-                bind 127.0.0.1:{standbys} name reads
-                balance leastconn
-                option httpchk
-                http-check send meth OPTIONS uri /replica ver HTTP/1.1 hdr Host postgres
-                http-check expect status 200
-                stick-table type ip size 10k expire 1h
-                stick on src
-            {{servers}}
-            backend forgotten
-                server node4 127.0.0.1:1
-            """,
+            FormatPatroniConfig(servers),
             "primary",
             "standbys",
             "stats"
@@ -255,6 +224,40 @@ public sealed class ImportTests(PostgresFixture postgres)
             );
         }
     }
+
+    private static string FormatPatroniConfig(string servers) =>
+        $$"""
+            global
+                maxconn 1000
+                stats socket /tmp/dcp-test-{stats} mode 600 level admin
+            defaults unused
+                mode http
+            defaults databases
+                log global
+                mode tcp
+                retries 2
+                timeout client 30m
+                timeout connect 4s
+                timeout server 30m
+                timeout check 10s
+                default-server inter 2s fastinter 200 downinter 200 fall 3 rise 2 on-marked-down shutdown-sessions
+            listen primary from databases
+                bind 127.0.0.1:{primary} name writes
+                option httpchk OPTIONS /primary
+                http-check expect status 200
+            {{servers}}
+            listen standbys from databases
+                bind 127.0.0.1:{standbys} name reads
+                balance leastconn
+                option httpchk
+                http-check send meth OPTIONS uri /replica ver HTTP/1.1 hdr Host postgres
+                http-check expect status 200
+                stick-table type ip size 10k expire 1h
+                stick on src
+            {{servers}}
+            backend forgotten
+                server node4 127.0.0.1:1
+            """;
 
     [Fact]
     public async Task PostgreSQL_is_checked_with_a_PROXY_header_and_a_backup_takes_over()

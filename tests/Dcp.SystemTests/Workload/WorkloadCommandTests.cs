@@ -254,22 +254,24 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     [InlineData(2, "--uri", "run", "flights")]
     [InlineData(2, "--nope", "run", "flights", "--uri", "{uri}", "--nope")]
     [InlineData(2, "-c", "run", "flights", "--uri", "{uri}", "-c", "many")]
-    [InlineData(3, "Connection refused", "run", "flights", "--uri", "postgresql://u@127.0.0.1:1/d")]
-    [InlineData(3, "SQLSTATE 28P01", "run", "flights", "--uri", "postgresql://scram_user:wrong@127.0.0.1:{port}/app")]
-    [InlineData(3, "SQLSTATE 3D000", "init", "flights", "--uri", "postgresql://trust_user@127.0.0.1:{port}/nowhere")]
+    public Task An_error_is_one_line_and_an_exit_code(int exitCode, string expectedError, params string[] arguments) =>
+        AssertFailsAsync(exitCode, expectedError, arguments);
+
+    [Theory]
+    [InlineData("Connection refused", "run", "flights", "--uri", "postgresql://u@127.0.0.1:1/d")]
+    [InlineData("SQLSTATE 28P01", "run", "flights", "--uri", "postgresql://scram_user:wrong@127.0.0.1:{port}/app")]
+    [InlineData("SQLSTATE 3D000", "init", "flights", "--uri", "postgresql://trust_user@127.0.0.1:{port}/nowhere")]
     [InlineData(
-        3,
         "run 'dcp workload init flights' to create the tables",
         "run",
         "flights",
         "--uri",
         "postgresql://trust_user@127.0.0.1:{port}/postgres"
     )]
-    public async Task An_error_is_one_line_and_an_exit_code(
-        int exitCode,
-        string expectedError,
-        params string[] arguments
-    )
+    public Task An_error_of_the_database_has_its_own_exit_code(string expectedError, params string[] arguments) =>
+        AssertFailsAsync(3, expectedError, arguments);
+
+    private async Task AssertFailsAsync(int exitCode, string expectedError, string[] arguments)
     {
         var result = await DcpAsync([
             .. arguments.Select(a =>
@@ -345,8 +347,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         var workers = await GetWorkerPidsAsync(run, count: 2);
         run.Kill();
 
-        while (workers.Any(w => Directory.Exists($"/proc/{w}")))
-            await Task.Delay(50, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => !workers.Any(w => Directory.Exists($"/proc/{w}")));
     }
 
     [Fact]
@@ -438,13 +439,9 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
 
     private static async Task<int[]> GetWorkerPidsAsync(Process run, int count)
     {
-        while (true)
-        {
-            var pids = Processes.GetChildren(run.Id);
-            if (pids.Length == count)
-                return pids;
-            Assert.False(run.HasExited);
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        int[] pids = [];
+        await Eventually.TrueAsync(() => (pids = Processes.GetChildren(run.Id)).Length == count || run.HasExited);
+        Assert.Equal(count, pids.Length);
+        return pids;
     }
 }

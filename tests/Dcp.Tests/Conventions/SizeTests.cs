@@ -25,9 +25,8 @@ public sealed class SizeTests
     private static readonly Dictionary<string, int> s_longFunctions = new()
     {
         ["Dcp.Cli.Commands.ServeCommand.RunAsync"] = 84,
-        ["Dcp.Server.Config.Schema.CheckKeys.For"] = 92,
         ["Dcp.SystemTests.LoadBalancing.ImportTests.Imported_Patroni_checks_find_primary_and_standbys_like_HAProxy"] =
-            99,
+            74,
         ["Dcp.SystemTests.LoadBalancing.SlowStartTests.A_recovered_server_gets_its_share_gradually"] = 74,
         ["Dcp.SystemTests.LoadBalancing.StatisticsTests.Every_column_matches_HAProxy_s"] = 100,
         [

@@ -3,6 +3,7 @@ using Dcp.Cli;
 using Dcp.Cli.Commands;
 using Dcp.Terminal;
 using Dcp.Workload.Running.Comparing;
+using Dcp.Workload.Running.Metrics;
 
 namespace Dcp.Tools.Workload;
 
@@ -67,22 +68,19 @@ internal static class WorkloadCompareCommand
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(output)),
                     options.Rounds
                 );
-                return load.RunWithMetricsAsync(parsed, metrics =>
-                    RunAsync(
-                        options with
-                        {
-                            BaseOptions = options.BaseOptions with { Metrics = metrics },
-                        },
-                        runOutput,
-                        interruption
-                    )
-                );
+                return load.RunWithMetricsAsync(parsed, metrics => RunAsync(options, metrics, runOutput, interruption));
             }
         );
     }
 
-    private static async Task<int> RunAsync(ComparisonOptions options, CompareOutput output, Interruption interruption)
+    private static async Task<int> RunAsync(
+        ComparisonOptions options,
+        MetricsEndpoint? metrics,
+        CompareOutput output,
+        Interruption interruption
+    )
     {
+        options = options with { BaseOptions = options.BaseOptions with { Metrics = metrics } };
         var result = await new WorkloadComparison(TimeProvider.System).RunAsync(options, output, interruption.Token);
         output.Finish(result);
         if (interruption.IsInterrupted)

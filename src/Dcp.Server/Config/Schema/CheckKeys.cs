@@ -15,8 +15,15 @@ internal static class CheckKeys
     )
         where TModel : class
     {
-        return
-        [
+        Factory<TModel> keys = new(get, set);
+        return [.. keys.CreateSchedule(), .. keys.CreateRequest()];
+    }
+
+    private sealed class Factory<TModel>(Func<TModel, CheckConfig> get, Func<TModel, CheckConfig, TModel> set)
+        where TModel : class
+    {
+        /// <summary>The kind of check, how often it runs, and when a host changes its state.</summary>
+        internal Key<TModel>[] CreateSchedule() => [
             Key(
                 "check",
                 ValueKinds.Check,
@@ -54,6 +61,10 @@ internal static class CheckKeys
                 (c, v) => c with { Timeout = v },
                 "Timeout for one check. Default: inter."
             ),
+];
+
+        /// <summary>The content of a check, and the agent that is asked as well.</summary>
+        internal Key<TModel>[] CreateRequest() => [
             Key("check_user", ValueKinds.Text, (c, v) => c with { User = v }, "User for `pgsql` and `query` checks."),
             Key(
                 "check_password",
@@ -97,10 +108,9 @@ internal static class CheckKeys
                 (c, v) => c with { AgentInterval = v },
                 "Agent check interval. Default: 2s."
             ),
-            .. ReadsKeys.All.OfType<Key<TModel>>(),
-        ];
+];
 
-        EntryKey<TModel, T> Key<T>(
+        private EntryKey<TModel, T> Key<T>(
             string name,
             ValueKind<T> kind,
             Func<CheckConfig, T, CheckConfig> change,

@@ -223,6 +223,7 @@ internal static class DatabaseKeys
             database => database.Check,
             (database, check) => database with { Check = check }
         ),
+        .. ReadsKeys.All,
     ];
 
     private static int[]? ReadPorts(string text)

@@ -55,14 +55,7 @@ internal static partial class ServerLogin
             }
 
             var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - tried.Count);
-            failure = await AttemptAsync(server, target, hostTimeout);
-
-            // The host may just have shut down, or may reject this user's certificate without a response. A second
-            // attempt tells.
-            if (failure is { ClosedAfterCertificate: true })
-                failure = await AttemptAsync(server, target, hostTimeout);
-            if (failure is { ClosedAfterCertificate: true })
-                failure = CertificateSilentlyRejected(server);
+            failure = await TryHostAsync(server, target, hostTimeout);
             if (failure is null && requiredRole != SessionAttrs.Any)
             {
                 failure = await RoleCheck.RunAsync(server, targets, target, requiredRole, deadline);
@@ -92,8 +85,24 @@ internal static partial class ServerLogin
         ?? ReferenceEquals(server.Pool.Database.StandbyTarget ?? target, target);
 
     /// <summary>
-    /// Tries one host. An unexpected error counts as a failed login, so that the slot under the limits is released.
-    /// For example, the host may forbid what a login needs, as FIPS does with MD5.
+    /// Tries one host. If it closes the connection without a response to this user's certificate, it may just have shut
+    /// down, or may reject the certificate. A second attempt tells.
+    /// </summary>
+    private static async Task<ServerLoginFailure?> TryHostAsync(
+        ServerConnection server,
+        TargetState target,
+        TimeSpan timeout
+    )
+    {
+        var failure = await AttemptAsync(server, target, timeout);
+        if (failure is { ClosedAfterCertificate: true })
+            failure = await AttemptAsync(server, target, timeout);
+        return failure is { ClosedAfterCertificate: true } ? CertificateSilentlyRejected(server) : failure;
+    }
+
+    /// <summary>
+    /// Makes one attempt. An unexpected error counts as a failed login, so that the slot under the limits is
+    /// released. For example, the host may forbid what a login needs, as FIPS does with MD5.
     /// </summary>
     private static async Task<ServerLoginFailure?> AttemptAsync(
         ServerConnection server,

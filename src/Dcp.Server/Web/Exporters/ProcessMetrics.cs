@@ -11,14 +11,6 @@ internal static class ProcessMetrics
         var host = control.Host;
         MetricFamily build = new("dcp.build.info", "", MetricType.Gauge, "Version and transport; always 1.");
         build.Add(1, ("version", control.Version), ("transport", control.TransportName));
-        MetricFamily closed = new(
-            "dcp.connection.closed",
-            "{connection}",
-            MetricType.Counter,
-            "Closed connections by side and reason."
-        );
-        foreach (var (side, reason, count) in host.Log.Closes.All)
-            closed.Add(count, ("side", side.ToLabel()), ("reason", reason));
         return
         [
             build,
@@ -79,8 +71,21 @@ internal static class ProcessMetrics
                 "1 while /ready reports ready.",
                 control.IsShuttingDown || host.NotReadyReason is not null ? 0 : 1
             ),
-            closed,
+            CollectCloses(host.Log.Closes),
         ];
+    }
+
+    private static MetricFamily CollectCloses(CloseCounts closes)
+    {
+        MetricFamily closed = new(
+            "dcp.connection.closed",
+            "{connection}",
+            MetricType.Counter,
+            "Closed connections by side and reason."
+        );
+        foreach (var (side, reason, count) in closes.All)
+            closed.Add(count, ("side", side.ToLabel()), ("reason", reason));
+        return closed;
     }
 
     private static MetricFamily CreateSingle(string name, string unit, MetricType type, string help, double value)

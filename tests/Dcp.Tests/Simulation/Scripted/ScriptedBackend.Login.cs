@@ -8,7 +8,7 @@ internal sealed partial class ScriptedBackend
 {
     private async Task<bool> LogInAsync()
     {
-        if (await StartupAsync() is not { } packet)
+        if (await ScriptedStartup.ReadAsync(_connection, _signal, _assembler) is not { } packet)
             return false;
         if (packet.Kind == StartupKind.CancelRequest)
         {
@@ -89,38 +89,6 @@ internal sealed partial class ScriptedBackend
         BackendMessages.WriteReadyForQuery(_connection, Status);
         _database.Behaviour.WriteAfterLogin(_connection);
         _connection.Flush();
-    }
-
-    /// <summary>The startup packet or cancel request, after requests for encryption; null at the end.</summary>
-    private async Task<StartupPacket?> StartupAsync()
-    {
-        while (true)
-        {
-            if (TryReadStartup(out var packet))
-            {
-                if (packet!.Kind is StartupKind.Startup or StartupKind.CancelRequest)
-                    return packet;
-                _connection.Write("N"u8);
-                _connection.Flush();
-                continue;
-            }
-
-            if (IsDisconnected)
-                return null;
-            await _signal.WaitAsync();
-        }
-    }
-
-    private bool TryReadStartup(out StartupPacket? packet)
-    {
-        packet = null;
-        var result = _assembler.NextStartup(_connection.Input, out var consumed, out var body);
-        if (result == AssembleResult.Message)
-            Assert.Equal(StartupError.None, StartupPacket.Parse(body, out packet));
-        else
-            Assert.Equal(AssembleResult.NeedMore, result);
-        _connection.Consume(consumed);
-        return packet is not null;
     }
 
     private async Task CancelAsync(StartupPacket packet)

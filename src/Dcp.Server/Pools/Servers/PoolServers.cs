@@ -1,0 +1,42 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>A pool's servers by <see cref="ServerKind"/>. Under the pool's lock.</summary>
+internal readonly struct PoolServers(int reactorCount)
+{
+    private readonly ServerLists _dedicated = new(0);
+    private readonly ServerLists _inherited = new(0);
+    private readonly ServerLists _listening = new(0);
+
+    internal ServerLists Shared { get; } = new(reactorCount);
+
+    /// <summary>All servers except those that listen: first the shared ones, in the order of opening.</summary>
+    internal IEnumerable<PooledServer> All => Shared.All.Concat(_dedicated.All).Concat(_inherited.All);
+
+    /// <summary>The number of servers that the pool's size counts.</summary>
+    internal int OpenCount => Shared.Count + _dedicated.Count;
+
+    /// <summary>
+    /// There is a server for waiting clients, which is neither one client's own nor about to be closed.
+    /// </summary>
+    internal bool HasLiveServer =>
+        Shared.All.Any(server => server.State != ServerState.New && server.CloseReason is null);
+
+    /// <summary>A server is being closed because another client needs its slot.</summary>
+    internal bool IsEvicting => Shared.All.Any(server => PoolReason.IsEviction(server.CloseReason));
+
+    internal ServerLists this[ServerKind kind] =>
+        kind switch
+        {
+            ServerKind.Shared => Shared,
+            ServerKind.Dedicated => _dedicated,
+            ServerKind.Listening => _listening,
+            _ => _inherited,
+        };
+
+    /// <summary>The number of <see cref="All"/> in this state.</summary>
+    internal int CountInState(ServerState state) =>
+        Shared.CountInState(state) + _dedicated.CountInState(state) + _inherited.CountInState(state);
+
+    internal int CountBeingChecked() =>
+        Shared.CountInState(ServerState.Tested) == 0 ? 0 : Shared.Tested.Count(server => server.IsBeingChecked);
+}
