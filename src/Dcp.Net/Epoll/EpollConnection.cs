@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Dcp.Net.Interop;
@@ -10,7 +9,7 @@ namespace Dcp.Net.Epoll;
 /// A socket that does not block. The reactor calls <see cref="Process"/> when an operation is possible or a result has
 /// to be reported. Before that, it may send the output of several connections in a <see cref="SendBatch"/>.
 /// </summary>
-internal sealed unsafe class EpollConnection : Connection, IReadyHandler
+internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
 {
     private const uint WatchedEvents = Poller.Readable | Poller.Writable | Poller.PeerClosed | Poller.EdgeTriggered;
     private const uint CloseEvents = Poller.PeerClosed | Poller.HungUp | Poller.Error;
@@ -20,10 +19,8 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
     /// <summary>Limit of receives in a row before other connections have their turn.</summary>
     private const int MaxReceivesPerTurn = 4;
 
-    private readonly AddressFamily _family;
     private EpollReactor _reactor;
     private ulong _token;
-    private int _fd;
 
     private bool _receiving;
     private bool _stopping;
@@ -43,31 +40,13 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
 
     private bool _isDeferred;
     private bool _released;
-    private EndPoint? _remote;
-    private EndPoint? _local;
-    private Libc.Credentials? _peerCredentials;
 
     internal EpollConnection(EpollReactor reactor, int fd, AddressFamily family)
-        : base(reactor)
+        : base(reactor, fd, family)
     {
         _reactor = reactor;
-        _fd = fd;
-        _family = family;
         Attach();
     }
-
-    private protected override EndPoint? PeerEndPoint => _remote ??= SocketAddresses.GetRemote(_fd, _family);
-
-    public override EndPoint? LocalEndPoint => _local ??= SocketAddresses.GetLocal(_fd, _family);
-
-    public override uint? PeerUserId => PeerCredentials?.UserId;
-
-    public override int? PeerProcessId => PeerCredentials?.ProcessId;
-
-    private Libc.Credentials? PeerCredentials =>
-        _family == AddressFamily.Unix ? _peerCredentials ??= SocketAddresses.GetPeerCredentials(_fd) : null;
-
-    public override int Descriptor => _fd;
 
     public override bool CanHandOff => !_released;
 
@@ -102,7 +81,7 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
         _isDeferred = false;
         while (TryGetUnsent(out var data, out var length))
         {
-            var count = (int)Libc.Send(_fd, data, (nuint)length, SendFlags);
+            var count = (int)Libc.Send(Handle, data, (nuint)length, SendFlags);
             RecordSendResult(count < 0 ? -Marshal.GetLastPInvokeError() : count);
         }
 
@@ -175,15 +154,15 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
             Defer();
     }
 
-    private protected override void ShutdownSend() => _ = Libc.Shutdown(_fd, Libc.ShutdownWrite);
+    private protected override void ShutdownSend() => _ = Libc.Shutdown(Handle, Libc.ShutdownWrite);
 
     private protected override void Release()
     {
-        if (Error == SocketError.OperationAborted && _family != AddressFamily.Unix)
-            SocketDescriptor.ResetOnClose(_fd);
-        _reactor.Unwatch(_fd, _token);
-        _ = Libc.Close(_fd);
-        _fd = -1;
+        if (Error == SocketError.OperationAborted && Family != AddressFamily.Unix)
+            SocketDescriptor.ResetOnClose(Handle);
+        _reactor.Unwatch(Handle, _token);
+        _ = Libc.Close(Handle);
+        Handle = -1;
         _released = true;
         if (_sending is not null)
             Defer();
@@ -194,7 +173,7 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
     private protected override void Detach()
     {
         Debug.Assert(_sending is null && !_receiving && !_isDeferred, "operations are under way");
-        _reactor.Unwatch(_fd, _token);
+        _reactor.Unwatch(Handle, _token);
         _reactor.AddConnectionCount(-1);
     }
 
@@ -203,8 +182,8 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
         // The log may ask for the names later, when another socket may have the same number.
         _ = (RemoteEndPoint, LocalEndPoint, PeerUserId);
         Detach();
-        var descriptor = _fd;
-        (_fd, _released) = (-1, true);
+        var descriptor = Handle;
+        (Handle, _released) = (-1, true);
         return descriptor;
     }
 
@@ -213,7 +192,7 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
         _reactor = (EpollReactor)Reactor;
         _readable = false;
         _writable = true;
-        _watchError = _reactor.Watch(_fd, WatchedEvents, this, out _token);
+        _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _token);
         _reactor.AddConnectionCount(1);
         if (_watchError != SocketError.Success)
             Defer();
@@ -231,7 +210,7 @@ internal sealed unsafe class EpollConnection : Connection, IReadyHandler
     {
         for (var i = 0; i < MaxReceivesPerTurn && CanReceive; i++)
         {
-            var count = (int)Libc.Receive(_fd, _reactor.Buffer, EpollReactor.BufferSize, Libc.MessageDontWait);
+            var count = (int)Libc.Receive(Handle, _reactor.Buffer, EpollReactor.BufferSize, Libc.MessageDontWait);
             var error = count < 0 ? Errno.ToSocketError(Marshal.GetLastPInvokeError()) : SocketError.Success;
             if (error == SocketError.WouldBlock)
             {

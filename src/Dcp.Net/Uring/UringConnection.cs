@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 using Dcp.Net.Interop;
 
@@ -9,12 +8,10 @@ namespace Dcp.Net.Uring;
 /// A socket on a ring: one multishot receive (renewed after <see cref="UringReactor.ReceiveLimit"/> bytes), one send at
 /// a time.
 /// </summary>
-internal sealed unsafe class UringConnection : Connection, ICompletionHandler
+internal sealed unsafe class UringConnection : KernelConnection, ICompletionHandler
 {
-    private readonly AddressFamily _family;
     private UringReactor _reactor;
     private ulong _token;
-    private int _fd;
     private bool _receiving;
     private bool _stopping;
     private bool _sending;
@@ -26,38 +23,17 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     private uint _sendId;
     private bool _isSendBufferFull;
     private bool _closing;
-    private EndPoint? _remote;
-    private EndPoint? _local;
-    private Libc.Credentials? _peerCredentials;
 
     internal UringConnection(UringReactor reactor, int fd, AddressFamily family)
-        : base(reactor)
+        : base(reactor, fd, family)
     {
         _reactor = reactor;
-        _fd = fd;
-        _family = family;
         Attach();
     }
 
-    private protected override EndPoint? PeerEndPoint => _remote ??= SocketAddresses.GetRemote(_fd, _family);
-
-    public override EndPoint? LocalEndPoint => _local ??= SocketAddresses.GetLocal(_fd, _family);
-
-    public override uint? PeerUserId => PeerCredentials?.UserId;
-
-    public override int? PeerProcessId => PeerCredentials?.ProcessId;
-
-    private Libc.Credentials? PeerCredentials =>
-        _family == AddressFamily.Unix ? _peerCredentials ??= SocketAddresses.GetPeerCredentials(_fd) : null;
-
-    /// <summary>The descriptor; -1 once it is closed.</summary>
-    internal int Handle => _fd;
-
-    public override int Descriptor => _fd;
-
     public override bool CanHandOff => !IsReleased;
 
-    private bool IsReleased => _fd < 0;
+    private bool IsReleased => Handle < 0;
 
     /// <summary>There is something to do as soon as the silent send with this number is complete.</summary>
     internal bool NeedsSilentCompletion(uint sendId) =>
@@ -130,7 +106,7 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
 
     private protected override void StartSend(Block block)
     {
-        ref var sqe = ref _reactor.Prepare(UringAbi.OpSend, _fd, _token, UringOperation.Send);
+        ref var sqe = ref _reactor.Prepare(UringAbi.OpSend, Handle, _token, UringOperation.Send);
         sqe.Address = (ulong)(block.Address + block.Start);
         sqe.Length = (uint)block.Length;
         sqe.OpFlags = UringAbi.MsgNoSignal | UringAbi.MsgWaitAll;
@@ -150,20 +126,20 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
     }
 
     /// <summary>A direct system call, because io_uring would use a worker thread for it.</summary>
-    private protected override void ShutdownSend() => _ = Libc.Shutdown(_fd, Libc.ShutdownWrite);
+    private protected override void ShutdownSend() => _ = Libc.Shutdown(Handle, Libc.ShutdownWrite);
 
     private protected override void Release()
     {
-        if (Error == SocketError.OperationAborted && _family != AddressFamily.Unix)
-            SocketDescriptor.ResetOnClose(_fd);
+        if (Error == SocketError.OperationAborted && Family != AddressFamily.Unix)
+            SocketDescriptor.ResetOnClose(Handle);
 
         if (_receiving)
             _reactor.Cancel(_token, UringOperation.Receive);
         if (_sending)
             _reactor.Cancel(_token, UringOperation.Send);
-        _reactor.Prepare(UringAbi.OpClose, _fd, _token, UringOperation.Close);
+        _reactor.Prepare(UringAbi.OpClose, Handle, _token, UringOperation.Close);
         _closing = true;
-        _fd = -1;
+        Handle = -1;
     }
 
     private protected override void Detach()
@@ -180,8 +156,8 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
         // The log may ask for the names later, when another socket may have the same number.
         _ = (RemoteEndPoint, LocalEndPoint, PeerUserId);
         Detach();
-        var descriptor = _fd;
-        _fd = -1;
+        var descriptor = Handle;
+        Handle = -1;
         return descriptor;
     }
 
@@ -194,7 +170,7 @@ internal sealed unsafe class UringConnection : Connection, ICompletionHandler
 
     private void SubmitReceive()
     {
-        ref var sqe = ref _reactor.Prepare(UringAbi.OpReceive, _fd, _token, UringOperation.Receive);
+        ref var sqe = ref _reactor.Prepare(UringAbi.OpReceive, Handle, _token, UringOperation.Receive);
         sqe.Flags = UringAbi.SqeBufferSelect;
         sqe.IoPriority = UringAbi.ReceiveMultishot;
         sqe.BufferGroup = BufferRing.Group;
