@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Dcp.Server.Config.Ini;
 using Microsoft.Win32.SafeHandles;
 
 namespace Dcp.Server.Hosting;
@@ -10,17 +11,15 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 /// <param name="path">The file; null for standard error.</param>
 /// <param name="isBrief">The file is only open while lines are written, so that it can be moved away.</param>
-internal sealed partial class LogFileWriter(string? path, bool isBrief = false) : IDisposable
+internal sealed class LogFileWriter(string? path, bool isBrief = false) : IDisposable
 {
     private const int StandardError = 2;
     private const int WriteOnly = 1;
     private const int Create = 0x40;
     private const int Append = 0x400;
-    private const int CloseOnExec = 0x80000;
     private const int Mode = 0x1A4;
     private const int Interrupted = 4;
     private const int TryAgain = 11;
-    private const short Writable = 4;
 
     private SafeFileHandle? _file = path is null ? new SafeFileHandle(StandardError, ownsHandle: false) : null;
     private bool _hasPartialLine;
@@ -41,7 +40,7 @@ internal sealed partial class LogFileWriter(string? path, bool isBrief = false) 
         if (path is null)
             return;
         IsStale = true;
-        var file = OpenFile(path, WriteOnly | Create | Append | CloseOnExec, Mode);
+        var file = NativeFile.Open(path, WriteOnly | Create | Append | NativeFile.CloseOnExec, Mode);
         if (file.IsInvalid)
             throw new IOException($"cannot open {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
         _file?.Dispose();
@@ -84,7 +83,7 @@ internal sealed partial class LogFileWriter(string? path, bool isBrief = false) 
     {
         for (written = 0; written < bytes.Length; )
         {
-            var count = WriteSome(_file!, bytes[written..], bytes.Length - written);
+            var count = NativeFile.Write(_file!, bytes[written..], bytes.Length - written);
             if (count > 0)
             {
                 written += (int)count;
@@ -97,33 +96,12 @@ internal sealed partial class LogFileWriter(string? path, bool isBrief = false) 
                     break;
                 case TryAgain:
                     // Another process may have made the shared standard error non-blocking.
-                    LogPollFd pollEntry = new(StandardError, Writable);
-                    _ = Wait(ref pollEntry, 1, -1);
+                    NativeFile.Wait(StandardError, NativeFile.Writable, -1);
                     break;
                 default:
                     _hasPartialLine |= written > 0 && bytes[written - 1] != '\n';
                     throw new IOException($"cannot write to {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
             }
         }
-    }
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial SafeFileHandle OpenFile(string path, int flags, int mode);
-
-    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint WriteSome(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count);
-
-    [LibraryImport("libc", EntryPoint = "poll")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Wait(ref LogPollFd pollEntry, nuint count, int milliseconds);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private readonly struct LogPollFd(int descriptor, short events)
-    {
-        public readonly int Descriptor = descriptor;
-        public readonly short Events = events;
-        public readonly short ReturnedEvents;
     }
 }

@@ -1,0 +1,38 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Dcp.Server.Config.Ini;
+
+/// <summary>The C library's file functions, for flags and time limits that .NET does not offer.</summary>
+internal static partial class NativeFile
+{
+    internal const int CloseOnExec = 0x80000;
+    internal const short Readable = 1;
+    internal const short Writable = 4;
+
+    /// <summary>Waits for one of the events. False if the time is over; -1 is no limit.</summary>
+    internal static bool Wait(int descriptor, short events, int milliseconds)
+    {
+        PollEntry entry = new(descriptor, events, ReturnedEvents: 0);
+        return Poll(ref entry, 1, milliseconds) != 0;
+    }
+
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    internal static partial SafeFileHandle Open(string path, int flags, int mode);
+
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
+    internal static partial nint Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, nint count);
+
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    internal static partial int Control(int descriptor, int command, int value);
+
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    [LibraryImport("libc", EntryPoint = "poll")]
+    private static partial int Poll(ref PollEntry entries, nuint count, int milliseconds);
+
+    /// <summary><c>struct pollfd</c>.</summary>
+    private record struct PollEntry(int Descriptor, short Events, short ReturnedEvents);
+}
