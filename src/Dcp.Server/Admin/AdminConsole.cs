@@ -1,6 +1,7 @@
 using System.Text;
 using Dcp.Server.Admin.Commands;
 using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Admin;
@@ -95,7 +96,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
                 Reject(session, "incomplete query");
                 return null;
             case FrontendCode.Terminate:
-                session.Finish("client close request");
+                session.Finish(CloseReason.ClientRequest);
                 return null;
             case FrontendCode.Parse
             or FrontendCode.Bind
@@ -115,6 +116,6 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
     {
         BackendMessages.WriteErrorResponse(session.Connection, ErrorFields.Error(SqlState.ProtocolViolation, message));
         session.Host.Log.ClientError(session.LogName, message);
-        session.Finish(message);
+        session.Finish(CloseReason.FromMessage(message));
     }
 }

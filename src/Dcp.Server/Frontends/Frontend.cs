@@ -146,7 +146,7 @@ internal sealed class Frontend : IListenerOwner
     {
         lock (_gate)
         {
-            TargetSet.Release(target);
+            target.Release();
             _activeCount--;
         }
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Notifications;
@@ -77,7 +78,7 @@ internal sealed partial class ListenHub
         ) ?? await ServerQuery.RunAsync(next, $"NOTIFY {marker},'{token}'");
         var isDone = error is null && nextReachedMarker && await ListenUntilAsync(old, () => oldReachedMarker);
         if (!isDone)
-            old.Pool.Discard(next, error?.Message ?? "could not move the LISTEN connection");
+            old.Pool.Discard(next, error is null ? CloseReason.ListenMoveFailed : CloseReason.FromError(error));
         foreach (var body in isDone ? first : afterMarker)
             OnNotification(body);
         _dispatcher.Send();

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Notifications;
@@ -95,7 +96,7 @@ internal sealed partial class ListenHub
 
     private async Task RunAsync(Pool pool)
     {
-        var reason = "could not connect";
+        var reason = CloseReason.ListenerUnavailable;
         try
         {
             if (_failedAt is { } failedAt && Reactor.Elapsed(failedAt, Reactor.Clock.GetTimestamp()) < s_retryDelay)
@@ -118,10 +119,10 @@ internal sealed partial class ListenHub
     /// Listens until the connection is lost or not needed. Returns the reason for the end; the connection is then
     /// closed.
     /// </summary>
-    private async Task<string> ListenAsync(ServerConnection server)
+    private async Task<CloseReason> ListenAsync(ServerConnection server)
     {
         HashSet<string> activeChannels = new(StringComparer.Ordinal);
-        var reason = "internal error";
+        var reason = CloseReason.InternalError;
         try
         {
             var outcome = await ListenAsync(
@@ -154,20 +155,20 @@ internal sealed partial class ListenHub
     /// <param name="server">The connection.</param>
     /// <param name="activeChannels">The channels that the connection listens to.</param>
     /// <param name="sql">The first query for it.</param>
-    private async Task<string?> ListenAsync(ServerConnection server, HashSet<string> activeChannels, string sql)
+    private async Task<CloseReason?> ListenAsync(ServerConnection server, HashSet<string> activeChannels, string sql)
     {
         server.OnNotification = OnNotification;
         server.Owner = _signal;
         while (true)
         {
             if (sql.Length > 0 && await ServerQuery.RunAsync(server, sql) is { } error)
-                return error.Message;
+                return CloseReason.FromError(error);
             var reason = AsyncMessages.Drain(server);
             _dispatcher.Send();
             if (reason is not null)
                 return reason;
             if (!server.Connection!.IsAlive)
-                return ServerConnection.CrashedMessage;
+                return CloseReason.ServerLost;
             sql = BuildListenSql(activeChannels);
             if (sql.Length > 0)
                 continue;
@@ -181,7 +182,7 @@ internal sealed partial class ListenHub
             }
 
             if (IsUnused())
-                return "no client listens";
+                return CloseReason.NoListeners;
             await _signal.WaitAsync();
         }
     }
@@ -278,17 +279,14 @@ internal sealed partial class ListenHub
     }
 
     /// <summary>Ends all subscriptions, and tells every client.</summary>
-    private void EndSubscriptions(string reason)
+    private void EndSubscriptions(CloseReason reason)
     {
         _dispatcher.Send();
         _unusedSince = null;
         foreach (var subscription in _subscribers.Values.SelectMany(all => all).Distinct())
         {
             subscription.Reactor.Post(() =>
-                subscription.End(
-                    SqlState.AdminShutdown,
-                    $"the shared LISTEN connection was closed ({reason}): notifications may have been lost"
-                )
+                subscription.End(SqlState.AdminShutdown, CloseReason.ListenerClosed.Format(reason))
             );
         }
 

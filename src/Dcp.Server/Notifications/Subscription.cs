@@ -45,7 +45,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// Called when notifications may be missing from now on, with a SQLSTATE and the reason. The client must not
     /// continue without knowing that.
     /// </summary>
-    internal required Action<string, string> Ended { get; init; }
+    internal required Action<string, CloseReason> Ended { get; init; }
 
     /// <summary>The server has to be asked for the client's channels.</summary>
     internal required Func<bool> NeedsCapture { get; init; }
@@ -148,7 +148,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// <summary>
     /// Ends the subscription, because the listening connection was lost or too many notifications are waiting.
     /// </summary>
-    internal void End(string sqlState, string reason)
+    internal void End(string sqlState, CloseReason reason)
     {
         if (_isEnded)
             return;
@@ -323,6 +323,6 @@ internal sealed class Subscription(Signal signal, Counters counters)
     {
         _queuedBytes += notification.Message.Length;
         if (_queuedBytes > MaxQueuedBytes)
-            End(SqlState.ProgramLimitExceeded, "too many notifications are queued for this client");
+            End(SqlState.ProgramLimitExceeded, CloseReason.NotificationOverflow);
     }
 }

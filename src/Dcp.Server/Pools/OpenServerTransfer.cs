@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>
@@ -47,7 +49,7 @@ internal static class OpenServerTransfer
     }
 
     /// <summary>Closes a server after <see cref="TryDetach"/>. On its reactor.</summary>
-    internal static void CloseDetached(this Pool pool, ServerConnection server, string reason)
+    internal static void CloseDetached(this Pool pool, ServerConnection server, CloseReason reason)
     {
         server.Close(reason);
         pool.DetachedServers.Release();

@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -9,7 +10,7 @@ namespace Dcp.Server.Pools;
 internal sealed partial class Pool
 {
     /// <summary>Closes the server that has been idle longest. False if none is idle. Any thread.</summary>
-    internal bool TryEvictOldestIdle(string reason)
+    internal bool TryEvictOldestIdle(CloseReason reason)
     {
         if (WithLock(scheduler => scheduler.EvictOldestIdle(reason)) is not ServerConnection oldest)
             return false;
@@ -18,13 +19,13 @@ internal sealed partial class Pool
     }
 
     /// <summary>Closes an idle server because there are too many. False if none is idle. Any thread.</summary>
-    internal bool TryTrim() => TryEvictOldestIdle(PoolReason.AboveShare);
+    internal bool TryTrim() => TryEvictOldestIdle(CloseReason.AboveShare);
 
     /// <summary>
     /// Closes the servers of a host that may no longer be used: idle ones now, the others when they come back, or at
     /// once if <paramref name="abort"/> is true. Any thread.
     /// </summary>
-    internal void DrainTarget(TargetState target, string reason, bool abort)
+    internal void DrainTarget(TargetState target, CloseReason reason, bool abort)
     {
         var (busy, idle) = WithLock(scheduler =>
             (abort ? scheduler.GetBusyServers(target).ToArray() : [], scheduler.MarkForClose(target, reason))
@@ -36,7 +37,7 @@ internal sealed partial class Pool
 
     /// <summary>Closes idle servers now and the others when they come back. Any thread.</summary>
     /// <param name="includeListeners">Also closes connections that listen for clients.</param>
-    internal void CloseAll(string reason, bool includeListeners = true)
+    internal void CloseAll(CloseReason reason, bool includeListeners = true)
     {
         if (includeListeners)
             CloseListeners(reason);
@@ -46,7 +47,7 @@ internal sealed partial class Pool
     /// <summary>
     /// Closes connections that listen for clients. Others replace them if they are still needed. Any thread.
     /// </summary>
-    internal void CloseListeners(string reason)
+    internal void CloseListeners(CloseReason reason)
     {
         foreach (ServerConnection server in WithLock(static scheduler => scheduler.Listening.ToArray()))
         {
@@ -67,7 +68,7 @@ internal sealed partial class Pool
         return true;
     }
 
-    private void Discard(IReadOnlyList<PooledServer> servers, string reason)
+    private void Discard(IReadOnlyList<PooledServer> servers, CloseReason reason)
     {
         foreach (ServerConnection server in servers)
             Discard(server, reason);

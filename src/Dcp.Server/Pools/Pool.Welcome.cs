@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Dcp.Server.Config;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -13,8 +14,6 @@ internal sealed partial class Pool
     private const int MaxCachedStartups = 1000;
 
     private const string ApplicationName = "application_name";
-
-    internal const string ConfigurationChanged = "database configuration changed";
 
     private readonly ConcurrentDictionary<string, ParameterValues> _overridesByStartup = new();
     private readonly RequestedParameters?[] _recentStartups = new RequestedParameters?[16];
@@ -47,7 +46,7 @@ internal sealed partial class Pool
     internal void Reconnect()
     {
         ClearLoginParameters();
-        CloseAll(ConfigurationChanged);
+        CloseAll(CloseReason.ConfigurationChanged);
     }
 
     /// <summary>

@@ -251,7 +251,7 @@ internal sealed partial class Pool
     }
 
     /// <summary>Closes a server and forgets it. Any thread. Further calls have no effect.</summary>
-    internal void Discard(ServerConnection server, string reason)
+    internal void Discard(ServerConnection server, CloseReason reason)
     {
         if (!server.Reactor.IsCurrent)
         {
@@ -268,7 +268,7 @@ internal sealed partial class Pool
     }
 
     /// <summary>Handles an idle server that was lost or sent something that it may not. On its reactor.</summary>
-    internal void OnIdleServerLost(ServerConnection server, string reason)
+    internal void OnIdleServerLost(ServerConnection server, CloseReason reason)
     {
         var now = server.Reactor.Clock.GetTimestamp();
         var decision = WithLock(scheduler => scheduler.OnIdleServerLost(server, reason, now));
@@ -351,7 +351,7 @@ internal sealed partial class Pool
                 ServerActivator.Open(server!, decision.Client);
                 return true;
             case PoolAction.Close:
-                Discard(server!, decision.Reason);
+                Discard(server!, decision.CloseReason!);
                 return false;
             case PoolAction.Evict:
                 // This pool is called again when that server has closed.

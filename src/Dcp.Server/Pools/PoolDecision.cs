@@ -1,8 +1,9 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>The next step of a pool, with its reason.</summary>
-/// <param name="Reason">The reason in words. The log has it when a server is closed; otherwise it helps readers of
-/// tests.</param>
+/// <param name="Reason">The reason in words, for readers of tests.</param>
 /// <param name="Server">The server that the decision is about.</param>
 /// <param name="Client">The client that the decision is for; null if there is none.</param>
 internal readonly record struct PoolDecision(
@@ -12,6 +13,9 @@ internal readonly record struct PoolDecision(
     Waiter? Client = null
 )
 {
+    /// <summary>The reason for the log, for <see cref="PoolAction.Close"/>.</summary>
+    internal CloseReason? CloseReason { get; private init; }
+
     /// <summary>The limit that is reached, for <see cref="PoolAction.Evict"/>.</summary>
     internal ConnectionLimit? Limit { get; init; }
 
@@ -23,7 +27,8 @@ internal readonly record struct PoolDecision(
 
     internal static PoolDecision Wait(string reason) => new(PoolAction.Wait, reason);
 
-    internal static PoolDecision Close(PooledServer server, string reason) => new(PoolAction.Close, reason, server);
+    internal static PoolDecision Close(PooledServer server, CloseReason reason) =>
+        new(PoolAction.Close, reason.Text, server) { CloseReason = reason };
 }
 
 /// <summary>The kinds of decisions.</summary>
@@ -54,20 +59,11 @@ internal enum PoolAction
     Fail,
 }
 
-/// <summary>Reasons that the code compares, or that are logged.</summary>
+/// <summary>Reasons for decisions other than closing a server.</summary>
 internal static class PoolReason
 {
-    private const string EvictedPrefix = "evicted for ";
-
     internal const string Paused = "paused";
-    internal const string ClientLeft = "client left";
-    internal const string ServerClosed = "server closed the connection";
-    internal const string AboveShare = "too many servers";
-    internal const string AboveSize = "too many servers in the pool";
-    internal const string LifetimeExpired = "server lifetime over";
-    internal const string IdleTimeout = "server idle timeout";
-    internal const string EvictedForSize = $"{EvictedPrefix}pool_size";
-    internal const string Rebalanced = "moved to another target";
+    internal const string Replacement = "a server was closed to be moved";
     internal const string ClientWaiting = "a client waits";
     internal const string UsingReserve = "a client has waited for long";
     internal const string BelowMinimum = "there are fewer than min_pool_size";
@@ -78,11 +74,4 @@ internal static class PoolReason
     internal const string RateLimited = "server_connect_rate";
     internal const string SharedLimitReached = "a shared limit is reached";
     internal const string NoWaiters = "nobody waits whom a server can be given";
-
-    /// <summary>A server had to go because another one needs its slot under a limit; null: the pool's own.</summary>
-    internal static string EvictedFor(ConnectionLimit? limit) =>
-        limit is null ? EvictedForSize : EvictedPrefix + limit.SettingName;
-
-    internal static bool IsEviction(string? reason) =>
-        reason?.StartsWith(EvictedPrefix, StringComparison.Ordinal) is true;
 }

@@ -1,4 +1,5 @@
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -11,7 +12,7 @@ internal sealed partial class PoolScheduler
     /// Handles an idle server that was lost or sent something that it may not. The decision may have a pause before a
     /// server is opened for the minimum. It is Wait if a client has just taken the server, and will notice the error.
     /// </summary>
-    internal PoolDecision OnIdleServerLost(PooledServer server, string reason, long now)
+    internal PoolDecision OnIdleServerLost(PooledServer server, CloseReason reason, long now)
     {
         if (server.State != ServerState.Idle)
             return PoolDecision.Wait("it is in use");
@@ -37,7 +38,7 @@ internal sealed partial class PoolScheduler
             if (GetCloseReason(server, now, closing.Count) is { } reason)
             {
                 closing.Add(PoolDecision.Close(server, reason));
-                if (reason == PoolReason.LifetimeExpired)
+                if (reason == CloseReason.LifetimeExpired)
                     break;
             }
             else if (
@@ -46,7 +47,7 @@ internal sealed partial class PoolScheduler
                 && now - server.IdleSince >= idleTimeout
             )
             {
-                closing.Add(PoolDecision.Close(server, PoolReason.IdleTimeout));
+                closing.Add(PoolDecision.Close(server, CloseReason.IdleTimeout));
             }
         }
 
@@ -60,7 +61,7 @@ internal sealed partial class PoolScheduler
     /// Marks all servers, or those of one target, to be closed. Returns the idle ones, which are closed now. The others
     /// are closed when they come back.
     /// </summary>
-    internal IReadOnlyList<PooledServer> MarkForClose(TargetState? target, string reason)
+    internal IReadOnlyList<PooledServer> MarkForClose(TargetState? target, CloseReason reason)
     {
         LastResponseAt = long.MinValue;
         foreach (var server in Servers)
@@ -85,7 +86,7 @@ internal sealed partial class PoolScheduler
     }
 
     /// <summary>Removes the server that has been idle longest, to be closed. Null if none is idle.</summary>
-    internal PooledServer? EvictOldestIdle(string reason)
+    internal PooledServer? EvictOldestIdle(CloseReason reason)
     {
         if (Shared.PeekIdle(oldest: true) is not { } oldest)
             return null;
@@ -103,14 +104,14 @@ internal sealed partial class PoolScheduler
         var onTarget = Servers.Where(server => ReferenceEquals(server.TargetState, from)).ToList();
         if (onTarget.Find(server => server.State == ServerState.Idle) is { } idle)
         {
-            idle.CloseReason = PoolReason.Rebalanced;
+            idle.CloseReason = CloseReason.Rebalanced;
             Move(idle, ServerState.Active);
-            return PoolDecision.Close(idle, PoolReason.Rebalanced);
+            return PoolDecision.Close(idle, CloseReason.Rebalanced);
         }
 
         if (onlyIdle || onTarget.Find(server => server.CloseReason is null) is not { } busy)
             return null;
-        busy.CloseReason = PoolReason.Rebalanced;
+        busy.CloseReason = CloseReason.Rebalanced;
         return PoolDecision.Wait("it is in use");
     }
 }

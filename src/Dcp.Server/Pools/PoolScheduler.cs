@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -170,7 +171,9 @@ internal sealed partial class PoolScheduler
                 var failure = _loginBackoff.Failure!;
                 client.Failure = failure with
                 {
-                    Message = $"server login has been failing, cached error: {failure.Message} (server_login_retry)",
+                    Reason = CloseReason.FromMessage(
+                        $"server login has been failing, cached error: {failure.Message} (server_login_retry)"
+                    ),
                 };
                 return new PoolDecision(PoolAction.Fail, PoolReason.LoginBackoff, Client: client);
             }
@@ -212,22 +215,22 @@ internal sealed partial class PoolScheduler
         }
 
         if (server.Kind != ServerKind.Shared)
-            return PoolDecision.Close(server, PoolReason.ClientLeft);
+            return PoolDecision.Close(server, CloseReason.ClientLeft);
         if (!server.IsUsable)
-            return PoolDecision.Close(server, PoolReason.ServerClosed);
+            return PoolDecision.Close(server, CloseReason.ServerClosed);
         LastResponseAt = Math.Max(LastResponseAt, server.QuietSince);
-        if ((_constraints.IsLimitExceeded ? PoolReason.AboveShare : GetCloseReason(server, now)) is { } reason)
+        if ((_constraints.IsLimitExceeded ? CloseReason.AboveShare : GetCloseReason(server, now)) is { } reason)
             return PoolDecision.Close(server, reason);
         if (_constraints.TryYield(server, Shared.Count == 1, _queue.Count > 0, now) is { } limit)
-            return PoolDecision.Close(server, PoolReason.EvictedFor(limit));
+            return PoolDecision.Close(server, limit.EvictionReason);
         var canAssign = _queue.Count > 0 && (_maxInUse == 0 || InUseCount <= _maxInUse);
         var next = canAssign
             ? _queue.Order?.Choose(_queue, reactorIndex, InUseCount, now) ?? _queue.ChooseFor(reactorIndex, MaxOvertake)
             : null;
         if (!_queue.HasOnlyShared && ShouldEvictForDedicated(next))
         {
-            server.CloseReason = PoolReason.EvictedForSize;
-            return PoolDecision.Close(server, PoolReason.EvictedForSize);
+            server.CloseReason = CloseReason.EvictedForSize;
+            return PoolDecision.Close(server, CloseReason.EvictedForSize);
         }
 
         if (next is not null)
@@ -323,7 +326,7 @@ internal sealed partial class PoolScheduler
             return false;
         if (isLost)
             LastResponseAt = long.MinValue;
-        if (server.CloseReason == PoolReason.Rebalanced)
+        if (server.CloseReason == CloseReason.Rebalanced)
             _pendingReplacements++;
         Move(server, ServerState.Closed);
         return true;
@@ -434,7 +437,7 @@ internal sealed partial class PoolScheduler
         return BeginOpen(
             OpenCount % _reactorCount,
             null,
-            isBelowMinimum ? PoolReason.BelowMinimum : PoolReason.Rebalanced
+            isBelowMinimum ? PoolReason.BelowMinimum : PoolReason.Replacement
         );
     }
 
@@ -464,7 +467,7 @@ internal sealed partial class PoolScheduler
         {
             if (_servers.IsEvicting)
                 return PoolDecision.Wait(blocker.Reason);
-            var reason = PoolReason.EvictedFor(blocker.Limit);
+            var reason = blocker.Limit?.EvictionReason ?? CloseReason.EvictedForSize;
             if (EvictOldestIdle(reason) is { } idle)
                 return PoolDecision.Close(idle, reason);
         }
@@ -484,15 +487,15 @@ internal sealed partial class PoolScheduler
     /// only its own reactor may do that.
     /// </summary>
     /// <param name="closing">Number of servers that are already about to be closed.</param>
-    private string? GetCloseReason(PooledServer server, long now, int closing = 0)
+    private CloseReason? GetCloseReason(PooledServer server, long now, int closing = 0)
     {
         if (server.CloseReason is { } reason)
             return reason;
         if (_constraints.IsPaused)
-            return PoolReason.Paused;
+            return CloseReason.Paused;
         if (_maxOpen > 0 && OpenCount - closing > _maxOpen + (_queue.Count > 0 ? _settings.ReserveServers : 0))
-            return PoolReason.AboveSize;
-        return _lifetime.TryRetire(server, _maxOpen, now) ? PoolReason.LifetimeExpired : null;
+            return CloseReason.AboveSize;
+        return _lifetime.TryRetire(server, _maxOpen, now) ? CloseReason.LifetimeExpired : null;
     }
 
     private void Move(PooledServer server, ServerState to) => _servers[server.Kind].Move(server, to);

@@ -21,7 +21,7 @@ internal static class PoolStats
     /// <summary>The number of servers that are being closed because there are too many.</summary>
     internal static int CountBeingTrimmed(this Pool pool) =>
         pool.WithLock(static scheduler =>
-            scheduler.Servers.Count(server => server.CloseReason == PoolReason.AboveShare)
+            scheduler.Servers.Count(server => server.CloseReason == CloseReason.AboveShare)
         );
 
     /// <summary>The number of servers on this host that are to be moved and still exist.</summary>

@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>Brings a server to the client that it was assigned to, which may be on another reactor.</summary>
@@ -53,7 +55,7 @@ internal static class ServerHandoff
         if (waiter.RecordLostServer())
             ServerActivator.OnNewServerLost(server);
         else
-            pool.Discard(server, PoolReason.ServerClosed);
+            pool.Discard(server, CloseReason.ServerClosed);
         pool.Grow();
     }
 }

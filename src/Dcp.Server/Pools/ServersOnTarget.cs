@@ -1,4 +1,5 @@
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -14,6 +15,6 @@ internal static class ServersOnTarget
     /// <summary>The number of servers on a target that are to be moved and still exist.</summary>
     internal static int CountRebalancing(this PoolScheduler scheduler, TargetState from) =>
         scheduler.Servers.Count(server =>
-            ReferenceEquals(server.TargetState, from) && server.CloseReason == PoolReason.Rebalanced
+            ReferenceEquals(server.TargetState, from) && server.CloseReason == CloseReason.Rebalanced
         );
 }

@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.PreparedStatements;
 
 /// <summary>
@@ -14,6 +16,5 @@ internal static class StatementLimits
 
     internal static readonly string TooLongMessage = $"prepared statement is longer than {MaxLength >> 20} MB";
 
-    internal static readonly string MemoryLimitMessage =
-        $"this client's prepared statements exceed {MaxTotalBytes >> 20} MB";
+    internal static readonly CloseReason MemoryExceeded = CloseReason.StatementsTooLarge.Format(MaxTotalBytes >> 20);
 }

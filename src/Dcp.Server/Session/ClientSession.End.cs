@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -24,10 +25,10 @@ internal sealed partial class ClientSession
     internal void FailInternally(Exception exception)
     {
         Host.Log.InternalError(exception, LogName);
-        Fail(SqlState.InternalError, "internal error");
+        Fail(SqlState.InternalError, CloseReason.InternalError);
         // The server may still owe replies, so no other client may have it.
         if (Lease.Server is not null)
-            Lease.Discard("internal error");
+            Lease.Discard(CloseReason.InternalError);
     }
 
     /// <summary>
@@ -64,11 +65,15 @@ internal sealed partial class ClientSession
         Fail(ErrorFields.Create("FATAL", sqlState, message, detail));
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
-    internal bool Fail(ErrorFields error)
+    internal bool Fail(string sqlState, CloseReason reason, string? detail = null) =>
+        Fail(ErrorFields.Create("FATAL", sqlState, reason.Text, detail), reason);
+
+    /// <inheritdoc cref="Fail(string, string, string?)"/>
+    internal bool Fail(ErrorFields error, CloseReason? reason = null)
     {
         if (CloseReason is not null)
             return false;
-        CloseReason = error.Message;
+        CloseReason = reason ?? CloseReason.FromError(error);
         _hasFailed = true;
         if (Waiter.IsInLogin && Pool is not null && IsPostAuthError(error.SqlState))
             BackendMessages.WriteAuthenticationOk(Connection);
@@ -89,7 +94,7 @@ internal sealed partial class ClientSession
         sqlState is ['2', '2', ..] or ['3', 'D', ..] or ['4', '2', ..] or ['5', '5', ..];
 
     /// <summary>Ends the session without an error. Returns false, for callers that pass it on.</summary>
-    internal bool Finish(string reason)
+    internal bool Finish(CloseReason reason)
     {
         CloseReason ??= reason;
         return false;
@@ -125,7 +130,7 @@ internal sealed partial class ClientSession
         Host.CancelKeys.Remove(this);
         Host.Log.ClientClosed(
             LogName,
-            CloseReason ?? "client close request",
+            CloseReason ?? CloseReason.ClientRequest,
             (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalSeconds
         );
         // A client in login waits after each message, so it reads the error before it sends again.

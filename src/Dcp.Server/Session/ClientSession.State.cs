@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -62,7 +63,7 @@ internal sealed partial class ClientSession
     /// Closes an unusable server that has nothing of the client's. The next request, which may have arrived already,
     /// gets another one.
     /// </summary>
-    internal void DiscardServer(string reason)
+    internal void DiscardServer(CloseReason reason)
     {
         StateTracker?.TakePendingEffects();
         ReadRouter?.OnLeaseEnded(Lease.Server!);

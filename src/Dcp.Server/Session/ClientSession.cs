@@ -233,7 +233,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal bool IsStopped => _stop is not null;
 
     /// <summary>The reason why the session ends. Only the first one is kept.</summary>
-    internal string? CloseReason { get; private set; }
+    internal CloseReason? CloseReason { get; private set; }
 
     /// <summary><c>C-0x2a: db/user@1.2.3.4:5678</c>, as PgBouncer names a client in its log.</summary>
     internal string LogName
@@ -289,14 +289,14 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         if (_stop is { } stop)
         {
             if (stop.Error is { } error)
-                Fail(error);
+                Fail(error, stop.Reason);
             CloseReason ??= stop.Reason;
             return true;
         }
 
         if (Connection.IsAlive || (Connection.InputEnded && !Connection.Input.IsEmpty && State == ClientState.Login))
             return false;
-        CloseReason ??= Connection.InputEnded ? "client unexpected eof" : "client connection lost";
+        CloseReason ??= Connection.InputEnded ? CloseReason.ClientEof : CloseReason.ClientLost;
         return true;
     }
 

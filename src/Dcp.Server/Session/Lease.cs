@@ -215,7 +215,7 @@ internal sealed class Lease(ClientSession session)
             CancelPipelined(server);
 
         if (server.DedicatedStartup is not null)
-            Discard("client left");
+            Discard(CloseReason.ClientLeft);
         else if (isMidMessage || !server.IsUsable || session.Retry is { AwaitsLivenessProbe: true })
             AbandonedServer.Release(session, End(), isMidMessage, isDisconnecting);
         else
@@ -230,7 +230,7 @@ internal sealed class Lease(ClientSession session)
     }
 
     /// <summary>Closes the server, which cannot be used any more.</summary>
-    internal void Discard(string reason)
+    internal void Discard(CloseReason reason)
     {
         var server = End();
         server.Pool.Discard(server, reason);
@@ -240,14 +240,16 @@ internal sealed class Lease(ClientSession session)
     /// Ends the session with the server's error, because the server was lost or has refused one of dcp's statements.
     /// The client's state there is unknown. Always returns false, for callers that pass it on.
     /// </summary>
-    internal bool Fail(string reason, ErrorFields? error)
+    /// <param name="clientReason">The reason for the session, if the error is one of dcp's own.</param>
+    internal bool Fail(CloseReason reason, ErrorFields? error, CloseReason? clientReason = null)
     {
         var lossError = Server!.ConnectionLostError;
-        Discard(error is null ? reason : $"{reason}: {error.Message}");
+        Discard(error is null ? reason : reason.WithDetail(error.Message));
         session.Fail(
             error is null
                 ? lossError
-                : ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint)
+                : ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint),
+            clientReason
         );
         return false;
     }
@@ -379,7 +381,7 @@ internal sealed class Lease(ClientSession session)
 
         if (action == ResetAction.Close)
         {
-            Discard("session may have state that cannot be reset");
+            Discard(CloseReason.NotResettable);
             return;
         }
 

@@ -18,7 +18,7 @@ internal sealed class SessionHost
 {
     private readonly SessionSet[] _sets;
     private readonly WelcomeMessages[] _welcomeMessages;
-    private static readonly StopRequest s_demoted = StopRequest.ServerClosing("the database has become a standby");
+    private static readonly StopRequest s_demoted = StopRequest.ServerClosing(CloseReason.BecameStandby);
 
     private readonly List<(Connection Connection, Func<string, string?>? EntryOf)>[] _heldConnections;
     private int _clientCount;

@@ -1,4 +1,5 @@
 using Dcp.Net;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -11,9 +12,9 @@ internal sealed class SessionSet(Reactor reactor)
 {
     internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly StopRequest s_internalError = new(
-        "internal error",
-        ErrorFields.Fatal(SqlState.InternalError, "internal error")
+    private static readonly StopRequest s_internalError = StopRequest.Fatal(
+        SqlState.InternalError,
+        CloseReason.InternalError
     );
 
     private readonly HashSet<ClientSession> _sessions = [];

@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -7,7 +8,7 @@ namespace Dcp.Server.Session;
 /// The reason why a session is to end, and the error for its client. The client gets none if <see cref="Error"/> is
 /// null.
 /// </summary>
-internal sealed record StopRequest(string Reason, ErrorFields? Error)
+internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
 {
     // The texts are PgBouncer's, and the SQLSTATEs are PostgreSQL's for the same case.
     internal static readonly StopRequest LoginTimeout = Fatal(SqlState.ProtocolViolation, "client_login_timeout");
@@ -25,10 +26,7 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
     );
     internal static readonly StopRequest QueryTimeout = Fatal(SqlState.QueryCanceled, "query timeout");
     internal static readonly StopRequest ServerShutdown = Fatal(SqlState.AdminShutdown, "server shutting down");
-    internal static readonly StopRequest AddressMoving = Fatal(
-        SqlState.AdminShutdown,
-        "the virtual IP address is moving to another node"
-    );
+    internal static readonly StopRequest AddressMoving = Fatal(SqlState.AdminShutdown, CloseReason.AddressMoving);
     internal static readonly StopRequest SuspendTimeout = Fatal(SqlState.AdminShutdown, "suspend_timeout");
     internal static readonly StopRequest LifetimeExpired = Fatal(
         SqlState.AdminShutdown,
@@ -43,13 +41,13 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
     internal static readonly StopRequest DatabaseRemoved = Fatal(SqlState.AdminShutdown, "database removed");
 
     /// <summary>The client's server is to be closed, and the client cannot continue without it.</summary>
-    internal static StopRequest ServerClosing(string reason) => Fatal(SqlState.AdminShutdown, reason);
+    internal static StopRequest ServerClosing(CloseReason reason) => Fatal(SqlState.AdminShutdown, reason);
 
     /// <summary>The error is the cause itself, and needs no detail.</summary>
     internal bool HasCause { get; private init; }
 
     internal static StopRequest FromError(PoolError cause) =>
-        Fatal(cause.SqlState, cause.Message) with
+        Fatal(cause.SqlState, cause.Reason) with
         {
             HasCause = true,
         };
@@ -59,8 +57,11 @@ internal sealed record StopRequest(string Reason, ErrorFields? Error)
         Error is null ? this : this with { Error = ErrorFields.Create("FATAL", Error.SqlState, Error.Message, cause) };
 
     /// <summary>The client would otherwise miss notifications without knowing.</summary>
-    internal static StopRequest NotificationsEnded(string sqlState, string reason) => Fatal(sqlState, reason);
+    internal static StopRequest NotificationsEnded(string sqlState, CloseReason reason) => Fatal(sqlState, reason);
 
-    private static StopRequest Fatal(string sqlState, string message) =>
-        new(message, ErrorFields.Fatal(sqlState, message));
+    internal static StopRequest Fatal(string sqlState, string message) =>
+        Fatal(sqlState, CloseReason.FromMessage(message));
+
+    internal static StopRequest Fatal(string sqlState, CloseReason reason) =>
+        new(reason, ErrorFields.Fatal(sqlState, reason.Text));
 }

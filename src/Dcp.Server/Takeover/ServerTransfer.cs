@@ -101,7 +101,7 @@ internal sealed record ServerTransfer(
             server.Residue.DisownSequences();
         server.TargetState = targetState;
         if (targetState is null)
-            server.CloseReason = "host removed from the configuration";
+            server.CloseReason = CloseReason.HostRemoved;
         pool.Adopt(server);
         return server;
     }

@@ -216,7 +216,9 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         {
             server.Pool.Discard(
                 server,
-                $"could not be reset: {error?.Message ?? (hasTrigger ? "login trigger" : "connect_query failed")}"
+                CloseReason.TakeoverResetFailed.WithDetail(
+                    error?.Message ?? (hasTrigger ? "login trigger" : "connect_query failed")
+                )
             );
             return;
         }

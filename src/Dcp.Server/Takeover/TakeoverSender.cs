@@ -63,7 +63,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             leased = await DetachServerAsync(server);
             if (leased is null)
             {
-                session.Fail(Dcp.Wire.SqlState.ConnectionFailure, ServerConnection.CrashedMessage);
+                session.Fail(Dcp.Wire.SqlState.ConnectionFailure, CloseReason.ServerLost);
                 return;
             }
         }
@@ -74,7 +74,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         {
             if (leased is { } lost)
                 DescriptorChannel.Close(lost.MovedConnection.Descriptor);
-            session.Finish("client connection lost");
+            session.Finish(CloseReason.ClientLost);
             return;
         }
 
@@ -92,7 +92,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             )
         );
         Interlocked.Increment(ref _clientCount);
-        session.Finish("taken over by another process");
+        session.Finish(CloseReason.TakenOver);
     }
 
     /// <inheritdoc/>
@@ -227,7 +227,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         // The new process opens its own servers on standbys when it knows which of them it may use.
         if (pool.Database.Parent is not null)
         {
-            pool.CloseAll("another process is taking over");
+            pool.CloseAll(CloseReason.HandingOver);
             return;
         }
 
@@ -239,11 +239,11 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     {
         // The other process would take the server for clean.
         if (
-            server is { DirtyState: not DirtyState.None, IsUsable: true }
+            server is { Residue.Dirty: not DirtyState.None, IsUsable: true }
             && await ServerReset.RunAsync(server) is { } error
         )
         {
-            server.Pool.Discard(server, $"session could not be reset: {error.Message}");
+            server.Pool.Discard(server, CloseReason.ResetFailed.WithDetail(error.Message));
             return;
         }
 
@@ -272,7 +272,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         if (moved.Descriptor >= 0)
             server.Pool.OnTransferred(server);
         else
-            server.Pool.Discard(server, ServerConnection.CrashedMessage);
+            server.Pool.Discard(server, CloseReason.ServerLost);
         return moved.Descriptor >= 0 ? (moved, transfer) : null;
     }
 

@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Targets;
 
@@ -23,34 +24,31 @@ internal enum DrainAction
 
 /// <summary>Decides about a host's servers, from the state of all hosts. No IO, no clock.</summary>
 /// <param name="Reason">The reason for the log, if the servers are closed.</param>
-internal readonly record struct DrainDecision(DrainAction Action, string Reason = "")
+internal readonly record struct DrainDecision(DrainAction Action, CloseReason? Reason = null)
 {
-    internal const string Replaced = "another host is the primary";
-    internal const string Drained = "target is drained";
-    private const string Lagging = "standby is too far behind (max_lag)";
-    private const string Down = "target is down";
-    private const string WrongRole = "host does not match target_session_attrs";
-
     /// <param name="all">All hosts of the database, including this one.</param>
     /// <param name="requiredRole">The role that a host must have.</param>
     internal static DrainDecision Decide(TargetState target, IReadOnlyList<TargetState> all, SessionAttrs requiredRole)
     {
         // The new primary does not have transactions that are committed here, so no client may see them succeed.
         if (target.Successor is not null)
-            return new DrainDecision(DrainAction.Abort, Replaced);
+            return new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced);
         var whenDown = target.Entry.ClosesConnectionsWhenDown ? DrainAction.Abort : DrainAction.Drain;
         if (target.EffectiveAdmin == AdminState.Maint)
-            return new DrainDecision(whenDown, Down);
+            return new DrainDecision(whenDown, CloseReason.HostDown);
         if (!target.IsHealthy)
             return HasAlternative(target, all, requiredRole) || IsExternallyManaged(target, all)
-                ? new DrainDecision(whenDown, Down)
+                ? new DrainDecision(whenDown, CloseReason.HostDown)
                 : new DrainDecision(DrainAction.Suspect);
         if (target.Role is { } role && !HasRequiredRole(role, target, all, requiredRole))
-            return new DrainDecision(DrainAction.Drain, WrongRole);
+            return new DrainDecision(DrainAction.Drain, CloseReason.HostHasWrongRole);
         // A host that has announced its shutdown is still used if it is the only one.
         return target.IsAvailable || (target.IsDrainedByShutdown && !HasAlternative(target, all, requiredRole))
             ? new DrainDecision(DrainAction.Keep)
-            : new DrainDecision(DrainAction.Drain, target.IsLagging ? Lagging : Drained);
+            : new DrainDecision(
+                DrainAction.Drain,
+                target.IsLagging ? CloseReason.HostLagging : CloseReason.HostDrained
+            );
     }
 
     /// <summary>prefer-standby accepts a primary while no standby is available.</summary>

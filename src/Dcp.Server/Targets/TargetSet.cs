@@ -110,9 +110,6 @@ internal sealed partial class TargetSet
         }
     }
 
-    /// <summary>Stops counting a connection that has ended.</summary>
-    internal static void Release(TargetState targetState) => targetState.Release();
-
     /// <summary>A target has come back, and the connections are still distributed as without it.</summary>
     internal bool NeedsRebalance { get; private set; }
 

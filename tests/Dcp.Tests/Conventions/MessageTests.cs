@@ -1,4 +1,6 @@
+using System.Reflection;
 using System.Text.RegularExpressions;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Conventions;
@@ -20,7 +22,7 @@ public sealed partial class MessageTests
             source.Path.StartsWith("src/Dcp.Server/", StringComparison.Ordinal)
             || source.Path.StartsWith("src/Dcp.Wire/Authentication/", StringComparison.Ordinal)
         where !source.Path.Contains("/Admin/", StringComparison.Ordinal)
-        select (source.Path, BrokenRegex().Replace(source.Text, "")),
+        select (source.Path, CloseReasonRegex().Replace(BrokenRegex().Replace(source.Text, ""), InlineCloseReason)),
     ];
 
     private static readonly (string Text, string States)[] s_rows =
@@ -61,7 +63,7 @@ public sealed partial class MessageTests
             .Concat(TextFirstRegex().Matches(source))
             .Select(match => (Normalize(match.Groups["text"].Value), GetState(match.Groups["state"].Value)))
             .Concat(
-                RefusedRegex()
+                RejectRegex()
                     .Matches(source)
                     .Select(match => (Normalize(match.Groups[1].Value), SqlState.ProtocolViolation))
             )
@@ -70,6 +72,15 @@ public sealed partial class MessageTests
                     .Matches(source)
                     .Select(match => (Normalize(match.Groups[1].Value), SqlState.AdminShutdown))
             );
+
+    /// <summary>Replaces the name of a close reason by its text, which is then found next to its SQLSTATE.</summary>
+    private static string InlineCloseReason(Match match) =>
+        typeof(CloseReason)
+            .GetField(match.Groups[1].Value, BindingFlags.Static | BindingFlags.NonPublic)
+            ?.GetValue(null)
+            is CloseReason reason
+            ? $"\"{reason.Text.Replace("\"", "\\\"", StringComparison.Ordinal)}\""
+            : match.Value;
 
     private static string GetState(string name) =>
         typeof(SqlState).GetField(name)?.GetRawConstantValue() as string ?? name.Trim('"');
@@ -86,11 +97,14 @@ public sealed partial class MessageTests
     [GeneratedRegex(@"(?:Fail|new)\(\$?""(?<text>(?:[^""\\]|\\.)+)"",[^;]*?SqlState\.(?<state>\w+)\)")]
     private static partial Regex TextFirstRegex();
 
-    [GeneratedRegex(@"\bRefuse\(\$?""((?:[^""\\]|\\.)+)""")]
-    private static partial Regex RefusedRegex();
+    [GeneratedRegex(@"\bReject\(\$?""((?:[^""\\]|\\.)+)""")]
+    private static partial Regex RejectRegex();
 
-    [GeneratedRegex(@"StopRequest\.Closing\(\$?""((?:[^""\\]|\\.)+)""")]
+    [GeneratedRegex(@"StopRequest\.ServerClosing\(\$?""((?:[^""\\]|\\.)+)""")]
     private static partial Regex ClosingRegex();
+
+    [GeneratedRegex(@"\bCloseReason\.(\w+)")]
+    private static partial Regex CloseReasonRegex();
 
     [GeneratedRegex(@"\{[^}]*\}")]
     private static partial Regex PlaceholderRegex();

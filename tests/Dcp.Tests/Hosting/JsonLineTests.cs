@@ -17,7 +17,11 @@ public sealed class JsonLineTests
             using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, file, LogFormat.Json))
             {
                 PoolerLog log = new(logger, () => new LogSwitches(true, true, true));
-                log.ClientClosed("C-0x1: a\"b/c@1.2.3.4:5", "no such database: <script>\nx", 7);
+                log.ClientClosed(
+                    "C-0x1: a\"b/c@1.2.3.4:5",
+                    CloseReason.FromMessage("no such database: <script>\nx"),
+                    7
+                );
                 log.Note("plain");
                 log.InternalError(new InvalidOperationException("bug"), "C-0x2");
             }

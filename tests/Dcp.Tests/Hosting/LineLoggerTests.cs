@@ -35,7 +35,7 @@ public sealed class LineLoggerTests
         foreach (var (before, now) in new[] { (0, 0), (0, 1), (1, 0) })
         {
             log.Configure(baseline with { Verbose = before }, baseline with { Verbose = now });
-            log.ClientClosed("C-0x1", $"{before} to {now}", 7);
+            log.ClientClosed("C-0x1", CloseReason.FromMessage($"{before} to {now}"), 7);
         }
 
         logger.Flush();

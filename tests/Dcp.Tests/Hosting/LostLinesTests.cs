@@ -55,7 +55,7 @@ public sealed partial class LostLinesTests : IDisposable
             .. Enumerable.Range(0, 500).Select(number => new string('c', number == 100 ? 5000 : number + 1)),
         ];
         foreach (var client in clients)
-            log.ClientClosed(client, "done", 0);
+            log.ClientClosed(client, CloseReason.FromMessage("done"), 0);
 
         var expected = clients.Select(client => $"{client} closing because: done (age=0s)").ToArray();
         while (System.IO.File.ReadAllText(File).Count('\n') < expected.Length)
@@ -69,7 +69,7 @@ public sealed partial class LostLinesTests : IDisposable
         System.IO.File.CreateSymbolicLink(File, "/dev/full");
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, File);
         for (var i = 0; i < 500; i++)
-            GetLog(logger).ClientClosed("client", "done", 0);
+            GetLog(logger).ClientClosed("client", CloseReason.FromMessage("done"), 0);
         logger.Flush();
 
         Assert.Equal(500, logger.Problems.GetTotalCount(ProblemKind.Log));

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Pools;
 
@@ -94,7 +95,7 @@ internal sealed class PoolRandomRun
             case 17:
                 _pool.IsPaused = !_pool.IsPaused;
                 if (_pool.IsPaused)
-                    _closing.AddRange(State.MarkForClose(null, PoolReason.Paused));
+                    _closing.AddRange(State.MarkForClose(null, CloseReason.Paused));
                 Grow();
                 break;
             case 18:
@@ -102,7 +103,7 @@ internal sealed class PoolRandomRun
                 Grow();
                 break;
             case 19 when Pick(Idle, selector) is { } server:
-                Apply(State.OnIdleServerLost(server, "gone", _pool.Now));
+                Apply(State.OnIdleServerLost(server, CloseReason.ServerLost, _pool.Now));
                 break;
             default:
                 break;
@@ -129,7 +130,7 @@ internal sealed class PoolRandomRun
     /// <summary>Another size by a reload or by automatic sizing, or a server that another pool needs closed.</summary>
     private void Change(int selector)
     {
-        if (selector % 3 == 0 && State.EvictOldestIdle(PoolReason.EvictedForSize) is { } evicted)
+        if (selector % 3 == 0 && State.EvictOldestIdle(CloseReason.EvictedForSize) is { } evicted)
             _closing.Add(evicted);
         else if (_isAutoSized)
             State.SetAutoSize(_autoSize = 1 + (selector % 5), 5);

@@ -1,6 +1,7 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Pools;
 
@@ -192,7 +193,7 @@ public sealed class PoolSchedulerTests
 
         var closing = pool.Release(first);
 
-        Assert.Equal(PoolReason.AboveSize, closing.Reason);
+        Assert.Equal(CloseReason.AboveSize, closing.CloseReason);
         pool.Close(closing);
         Assert.Equal(PoolAction.MakeIdle, pool.Release(second).Action);
     }
@@ -214,7 +215,7 @@ public sealed class PoolSchedulerTests
         pool.MinServers = 1;
 
         var closing = Assert.Single(pool.OnHeartbeat());
-        Assert.Equal((servers[0], PoolReason.IdleTimeout), (closing.Server, closing.Reason));
+        Assert.Equal((servers[0], CloseReason.IdleTimeout), (closing.Server, closing.CloseReason));
     }
 
     [Fact]
@@ -235,7 +236,7 @@ public sealed class PoolSchedulerTests
     {
         FakePool pool = new(s_poolOfTwo) { MinServers = 1 };
         var server = Assert.Single(pool.OpenIdleServers(1));
-        var lost = pool.State.OnIdleServerLost(server, "gone", pool.Now);
+        var lost = pool.State.OnIdleServerLost(server, CloseReason.ServerLost, pool.Now);
         pool.Close(lost);
         Assert.Equal(PoolAction.Wait, pool.Next().Action);
         pool.Now += (long)lost.RetryDelay.TotalMilliseconds;
@@ -258,7 +259,7 @@ public sealed class PoolSchedulerTests
         pool.Now += 99_999;
         Assert.Empty(pool.OnHeartbeat());
         pool.Now++;
-        Assert.Equal(PoolReason.LifetimeExpired, Assert.Single(pool.OnHeartbeat()).Reason);
+        Assert.Equal(CloseReason.LifetimeExpired, Assert.Single(pool.OnHeartbeat()).CloseReason);
         pool.Now += 9_999;
         Assert.Empty(pool.OnHeartbeat());
         pool.Now++;
@@ -284,7 +285,7 @@ public sealed class PoolSchedulerTests
         pool.Acquire(FakePool.CreateWaiter());
         server.HasServed = true;
 
-        Assert.Equal(PoolReason.LifetimeExpired, pool.Release(server).Reason);
+        Assert.Equal(CloseReason.LifetimeExpired, pool.Release(server).CloseReason);
     }
 
     [Fact]
@@ -343,7 +344,7 @@ public sealed class PoolSchedulerTests
         var server = pool.OpenServer();
         pool.IsLimitExceeded = true;
 
-        Assert.Equal(PoolReason.AboveShare, pool.Release(server).Reason);
+        Assert.Equal(CloseReason.AboveShare, pool.Release(server).CloseReason);
     }
 
     [Fact]
@@ -367,7 +368,7 @@ public sealed class PoolSchedulerTests
         var (busy, idle) = (pool.OpenServer(), pool.OpenServer());
         pool.Release(idle);
         pool.IsPaused = true;
-        Assert.Equal([idle], pool.State.MarkForClose(null, PoolReason.Paused));
+        Assert.Equal([idle], pool.State.MarkForClose(null, CloseReason.Paused));
         pool.Close(idle);
         Assert.Equal(PoolReason.Paused, pool.Acquire(FakePool.CreateWaiter()).Reason);
         pool.Close(pool.Release(busy));
@@ -386,7 +387,7 @@ public sealed class PoolSchedulerTests
         servers[0].TargetState = servers[3].TargetState = target;
         pool.Acquire(FakePool.CreateWaiter());
 
-        Assert.Equal([servers[0]], pool.State.MarkForClose(target, "target is down"));
+        Assert.Equal([servers[0]], pool.State.MarkForClose(target, CloseReason.HostDown));
         Assert.Equal("target is down", pool.Release(servers[3]).Reason);
         Assert.Equal(2, pool.State.CountInState(ServerState.Idle));
     }
@@ -408,9 +409,9 @@ public sealed class PoolSchedulerTests
 
         pool.Close(servers[0]);
         var successor = pool.Next();
-        Assert.Equal((PoolAction.Open, PoolReason.Rebalanced), (successor.Action, successor.Reason));
+        Assert.Equal((PoolAction.Open, PoolReason.Replacement), (successor.Action, successor.Reason));
         Assert.Equal(PoolAction.Wait, pool.Next().Action);
-        Assert.Equal(PoolReason.Rebalanced, pool.Release(servers[1]).Reason);
+        Assert.Equal(CloseReason.Rebalanced, pool.Release(servers[1]).CloseReason);
     }
 
     [Fact]
@@ -511,7 +512,7 @@ public sealed class PoolSchedulerTests
 
         var closing = pool.Acquire(client);
 
-        Assert.Equal((servers[0], PoolReason.EvictedForSize), (closing.Server, closing.Reason));
+        Assert.Equal((servers[0], CloseReason.EvictedForSize), (closing.Server, closing.CloseReason));
         Assert.Equal(PoolAction.Wait, pool.Next().Action);
         pool.Close(closing);
         Assert.Same(client, pool.Next().Client);
@@ -537,7 +538,7 @@ public sealed class PoolSchedulerTests
         var opened = pool.Next();
         Assert.Same(dedicated, opened.Client);
         pool.State.OnLoggedIn(opened.Server!);
-        Assert.Equal(PoolReason.ClientLeft, pool.Release(opened.Server!).Reason);
+        Assert.Equal(CloseReason.ClientLeft, pool.Release(opened.Server!).CloseReason);
         pool.Close(opened.Server!);
         Assert.Equal(PoolAction.Open, pool.Next().Action);
     }

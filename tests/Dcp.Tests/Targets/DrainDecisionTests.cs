@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Targets;
 
@@ -41,7 +42,7 @@ public sealed class DrainDecisionTests
         Learn(attrs, s_primary, s_standby);
         _known.Update(_b, s_primary with { Timeline = 5 });
 
-        Assert.Equal(new DrainDecision(DrainAction.Abort, DrainDecision.Replaced), Decide(_a, attrs));
+        Assert.Equal(new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced), Decide(_a, attrs));
     }
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class TargetSetTests : IAsyncDisposable
 
         Assert.Null(set.Acquire(default, out var isFull));
         Assert.True(isFull);
-        TargetSet.Release(first);
+        first.Release();
         Assert.NotNull(set.Acquire(default, out _));
     }
 
@@ -230,7 +230,7 @@ public sealed class TargetSetTests : IAsyncDisposable
                 .Select(_ =>
                 {
                     var target = set.Acquire(new BalanceRequest(RequiredRole: attrs), out var _)!;
-                    TargetSet.Release(target);
+                    target.Release();
                     return target.Name;
                 })
         );

@@ -16,7 +16,7 @@ public sealed class CloseCountsTests
     [InlineData("\"", "other")]
     [InlineData("", "")]
     public void Names_and_messages_from_outside_are_not_part_of_the_kind(string reason, string kind) =>
-        Assert.Equal(kind, CloseCounts.GetKind(reason));
+        Assert.Equal(kind, CloseReason.FromMessage(reason).Label);
 
     [Fact]
     public void There_are_never_more_than_a_hundred_kinds_and_the_rest()

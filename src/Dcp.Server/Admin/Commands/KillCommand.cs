@@ -1,5 +1,6 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -44,7 +45,7 @@ internal sealed class KillCommand() : NodeCommand("KILL")
         await host.CollectAsync(_ => true);
         foreach (var pool in databases.SelectMany(database => database.AllPools))
         {
-            pool.CloseListeners("killed");
+            pool.CloseListeners(CloseReason.Killed);
             pool.ClearLoginParameters();
         }
     }

@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
@@ -33,7 +35,7 @@ internal sealed class ShutdownCommand() : Command("SHUTDOWN")
         }
 
         // With a reason set, the client gets no more data, and sees only the end of its connection.
-        call.Session.Finish("SHUTDOWN command");
+        call.Session.Finish(CloseReason.ShutdownCommand);
         call.Control.Shutdown(mode.Value);
         while (await call.Session.WaitForEventAsync()) { }
     }

@@ -1,4 +1,5 @@
 using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -48,6 +49,6 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
             call.Control.HandOver(channel);
         }
 
-        session.Finish("takeover");
+        session.Finish(CloseReason.TakeoverCommand);
     }
 }

@@ -23,92 +23,99 @@ internal static class CheckKeys
         where TModel : class
     {
         /// <summary>The kind of check, how often it runs, and when a host changes its state.</summary>
-        internal Key<TModel>[] CreateSchedule() => [
-            Key(
-                "check",
-                ValueKinds.Check,
-                (c, v) => c with { Method = v },
-                "`tcp` (or a bare `check`) connects, `pgsql` starts a login, `query` runs a query, `http` sends a GET."
-            ),
-            Key("inter", ValueKinds.CheckTime, (c, v) => c with { Interval = v }, "Check interval. Default: 2s."),
-            Key(
-                "fastinter",
-                ValueKinds.CheckTime,
-                (c, v) => c with { FastInterval = v },
-                "Check interval while the host is going up or down."
-            ),
-            Key(
-                "downinter",
-                ValueKinds.CheckTime,
-                (c, v) => c with { DownInterval = v },
-                "Interval while the host is down."
-            ),
-            Key(
-                "rise",
-                s_count,
-                (c, v) => c with { Rise = v },
-                "Consecutive successful checks that mark a host up. Default: 2."
-            ),
-            Key(
-                "fall",
-                s_count,
-                (c, v) => c with { Fall = v },
-                "Consecutive failed checks that mark a host down. Default: 3."
-            ),
-            Key(
-                "check_timeout",
-                ValueKinds.CheckTime,
-                (c, v) => c with { Timeout = v },
-                "Timeout for one check. Default: inter."
-            ),
-];
+        internal Key<TModel>[] CreateSchedule() =>
+            [
+                Key(
+                    "check",
+                    ValueKinds.Check,
+                    (c, v) => c with { Method = v },
+                    "`tcp` (or a bare `check`) connects, `pgsql` starts a login, `query` runs a query, `http` sends a GET."
+                ),
+                Key("inter", ValueKinds.CheckTime, (c, v) => c with { Interval = v }, "Check interval. Default: 2s."),
+                Key(
+                    "fastinter",
+                    ValueKinds.CheckTime,
+                    (c, v) => c with { FastInterval = v },
+                    "Check interval while the host is going up or down."
+                ),
+                Key(
+                    "downinter",
+                    ValueKinds.CheckTime,
+                    (c, v) => c with { DownInterval = v },
+                    "Interval while the host is down."
+                ),
+                Key(
+                    "rise",
+                    s_count,
+                    (c, v) => c with { Rise = v },
+                    "Consecutive successful checks that mark a host up. Default: 2."
+                ),
+                Key(
+                    "fall",
+                    s_count,
+                    (c, v) => c with { Fall = v },
+                    "Consecutive failed checks that mark a host down. Default: 3."
+                ),
+                Key(
+                    "check_timeout",
+                    ValueKinds.CheckTime,
+                    (c, v) => c with { Timeout = v },
+                    "Timeout for one check. Default: inter."
+                ),
+            ];
 
         /// <summary>The content of a check, and the agent that is asked as well.</summary>
-        internal Key<TModel>[] CreateRequest() => [
-            Key("check_user", ValueKinds.Text, (c, v) => c with { User = v }, "User for `pgsql` and `query` checks."),
-            Key(
-                "check_password",
-                ValueKinds.Text,
-                (c, v) => c with { Password = v is null ? null : new Secret(v) },
-                "Password for `query` checks."
-            ),
-            Key(
-                "check_dbname",
-                ValueKinds.Text,
-                (c, v) => c with { DbName = v },
-                "Database for `pgsql` or `query` checks."
-            ),
-            Key(
-                "check_query",
-                ValueKinds.Query,
-                (c, v) => c with { Query = v ?? "" },
-                "Query for `query` checks. Default: `SELECT 1`."
-            ),
-            Key(
-                "check_expect",
-                ValueKinds.Text,
-                (c, v) => c with { Expect = v },
-                "Text that the result's first value must equal. By default, any result passes."
-            ),
-            Key(
-                "check_status",
-                new IntegerKind(100, 599),
-                (c, v) => c with { Status = v },
-                "Expected HTTP status. Default: 200 to 399."
-            ),
-            Key(
-                "agent_port",
-                ValueKinds.Port,
-                (c, v) => c with { AgentPort = v },
-                "Port of an HAProxy-style agent that replies up, down, drain, maint, ready, N% or maxconn:N."
-            ),
-            Key(
-                "agent_inter",
-                ValueKinds.CheckTime,
-                (c, v) => c with { AgentInterval = v },
-                "Agent check interval. Default: 2s."
-            ),
-];
+        internal Key<TModel>[] CreateRequest() =>
+            [
+                Key(
+                    "check_user",
+                    ValueKinds.Text,
+                    (c, v) => c with { User = v },
+                    "User for `pgsql` and `query` checks."
+                ),
+                Key(
+                    "check_password",
+                    ValueKinds.Text,
+                    (c, v) => c with { Password = v is null ? null : new Secret(v) },
+                    "Password for `query` checks."
+                ),
+                Key(
+                    "check_dbname",
+                    ValueKinds.Text,
+                    (c, v) => c with { DbName = v },
+                    "Database for `pgsql` or `query` checks."
+                ),
+                Key(
+                    "check_query",
+                    ValueKinds.Query,
+                    (c, v) => c with { Query = v ?? "" },
+                    "Query for `query` checks. Default: `SELECT 1`."
+                ),
+                Key(
+                    "check_expect",
+                    ValueKinds.Text,
+                    (c, v) => c with { Expect = v },
+                    "Text that the result's first value must equal. By default, any result passes."
+                ),
+                Key(
+                    "check_status",
+                    new IntegerKind(100, 599),
+                    (c, v) => c with { Status = v },
+                    "Expected HTTP status. Default: 200 to 399."
+                ),
+                Key(
+                    "agent_port",
+                    ValueKinds.Port,
+                    (c, v) => c with { AgentPort = v },
+                    "Port of an HAProxy-style agent that replies up, down, drain, maint, ready, N% or maxconn:N."
+                ),
+                Key(
+                    "agent_inter",
+                    ValueKinds.CheckTime,
+                    (c, v) => c with { AgentInterval = v },
+                    "Agent check interval. Default: 2s."
+                ),
+            ];
 
         private EntryKey<TModel, T> Key<T>(
             string name,

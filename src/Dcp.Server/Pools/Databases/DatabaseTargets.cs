@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Pools;
@@ -11,8 +12,6 @@ internal static class DatabaseTargets
 {
     /// <summary>The user name of a check, if neither check_user nor a forced user is set.</summary>
     private const string CheckUser = "dcp";
-
-    private const string AddressChanged = "host address changed";
 
     /// <summary>Creates the targets of a database. Their checks begin now, if the entry asks for them.</summary>
     internal static TargetSet Create(PoolSet pools, Database database)
@@ -35,8 +34,8 @@ internal static class DatabaseTargets
             {
                 foreach (var pool in database.AllPools)
                 {
-                    pool.DrainTarget(targetState, AddressChanged, abort: false);
-                    pool.CloseListeners(AddressChanged);
+                    pool.DrainTarget(targetState, CloseReason.HostAddressChanged, abort: false);
+                    pool.CloseListeners(CloseReason.HostAddressChanged);
                     pool.ClearLoginFailure();
                 }
             },

@@ -1,4 +1,5 @@
 using Dcp.Net;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -93,7 +94,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
                         && HasNoClient(pool.Database)
                     )
                 )
-                    pool.CloseAll("the database is about to be dropped, renamed or copied");
+                    pool.CloseAll(CloseReason.ExclusiveCommandWaiting);
             }
         }
         finally
@@ -115,7 +116,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
             : new ServerQueryResult();
         if (!server.IsUsable)
         {
-            pool.Discard(server, "server was not ready after an internal query");
+            pool.Discard(server, CloseReason.NotReadyAfterQuery);
             return [];
         }
 

@@ -1,4 +1,5 @@
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -10,8 +11,6 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ExclusiveDatabaseCommand
 {
-    private const string CloseReason = "a client wants to drop, rename or copy the database";
-
     /// <summary>PostgreSQL checks ten times a second for five seconds whether the other sessions have ended.</summary>
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(50);
     private const int MaxPolls = 100;
@@ -101,7 +100,7 @@ internal sealed class ExclusiveDatabaseCommand
             var otherClients =
                 database.Pools.All.Sum(other => other.ClientCount)
                 - (ReferenceEquals(database, clientDatabase) ? 1 : 0);
-            while (otherClients <= 0 && pool.TryEvictOldestIdle(CloseReason)) { }
+            while (otherClients <= 0 && pool.TryEvictOldestIdle(CloseReason.ExclusiveCommand)) { }
         }
 
         if (++_pollCount >= MaxPolls)

@@ -28,7 +28,7 @@ internal static class HostDrainer
             if (decision.Action is not (DrainAction.Drain or DrainAction.Abort))
                 continue;
             foreach (var pool in database.Pools.All)
-                pool.DrainTarget(target, decision.Reason, abort: decision.Action == DrainAction.Abort);
+                pool.DrainTarget(target, decision.Reason!, abort: decision.Action == DrainAction.Abort);
         }
 
         database.HasSuspectHost = isSuspect;

@@ -1,6 +1,7 @@
 using System.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -11,8 +12,6 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class NodeDiscovery
 {
-    private const string RemovedReason = "node is no longer in the cluster's list";
-
     private readonly PoolSet _pools;
     private readonly Database _database;
     private readonly CheckLoop _loop;
@@ -103,7 +102,7 @@ internal sealed class NodeDiscovery
         {
             _pools.Log.NodeLeft($"{_database.Name}/{left.Name}", left.ActiveCount);
             foreach (var pool in _database.AllPools)
-                pool.DrainTarget(left, RemovedReason, abort: false);
+                pool.DrainTarget(left, CloseReason.NodeRemoved, abort: false);
         }
     }
 }

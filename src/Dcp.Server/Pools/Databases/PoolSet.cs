@@ -181,7 +181,7 @@ internal sealed class PoolSet(
         {
             lock (_gate)
                 Unregister(pool);
-            pool.CloseAll("database removed");
+            pool.CloseAll(CloseReason.DatabaseRemoved);
         }
 
         log.Problems.Resolve(ProblemKind.Hosts, database.Name);
@@ -213,7 +213,7 @@ internal sealed class PoolSet(
         {
             database.IsPaused = true;
             foreach (var pool in database.AllPools)
-                pool.CloseAll("paused", includeListeners: false);
+                pool.CloseAll(CloseReason.Paused, includeListeners: false);
         }
     }
 
@@ -227,7 +227,7 @@ internal sealed class PoolSet(
     {
         IsAllPaused = true;
         foreach (var pool in All)
-            pool.CloseAll("paused", includeListeners: false);
+            pool.CloseAll(CloseReason.Paused, includeListeners: false);
     }
 
     /// <summary>
@@ -305,7 +305,7 @@ internal sealed class PoolSet(
         EvictionCandidates candidates = new(competitors, requester);
         var evictsOnlyUnused =
             requester.IsBackground && requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
-        (evictsOnlyUnused ? candidates.Unused : candidates.Any)?.TryEvictOldestIdle(PoolReason.EvictedFor(limit));
+        (evictsOnlyUnused ? candidates.Unused : candidates.Any)?.TryEvictOldestIdle(limit.EvictionReason);
     }
 
     /// <summary>

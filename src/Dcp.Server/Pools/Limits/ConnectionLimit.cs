@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>
@@ -17,6 +19,9 @@ internal sealed class ConnectionLimit(int limit)
 
     /// <summary>The setting that the limit comes from, for the reason why a server is closed.</summary>
     internal string SettingName { get; init; } = "pool_size";
+
+    /// <summary>The reason to close a server whose slot under this limit is needed.</summary>
+    internal CloseReason EvictionReason => field ??= CloseReason.Evicted.Format(SettingName);
 
     internal int Max
     {

@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -16,8 +17,6 @@ internal sealed class HostLimit
     /// second.
     /// </summary>
     private static readonly TimeSpan s_priorityPeriod = TimeSpan.FromSeconds(1);
-
-    private const string YieldReason = "another database needs the connection";
 
     private static readonly Lock s_gate = new();
 
@@ -106,7 +105,7 @@ internal sealed class HostLimit
             if (excess < 0)
                 pool.GrowForWaiters();
             for (var idle = excess > 0 ? pool.Snapshot().Idle : 0; idle > 0 && excess > 0; idle--, excess--)
-                pool.TryEvictOldestIdle(PoolReason.AboveShare);
+                pool.TryEvictOldestIdle(CloseReason.AboveShare);
         }
     }
 
@@ -222,7 +221,7 @@ internal sealed class HostLimit
             return;
         if (priority == SlotPriority.Background)
         {
-            FindEvictionCandidates(requester).Unused?.TryEvictOldestIdle(PoolReason.EvictedFor(Total));
+            FindEvictionCandidates(requester).Unused?.TryEvictOldestIdle(Total.EvictionReason);
             return;
         }
 
@@ -238,7 +237,7 @@ internal sealed class HostLimit
             );
         if ((candidates.Spare ?? (canEvictAny ? candidates.Any : null)) is { } idle)
         {
-            idle.TryEvictOldestIdle(PoolReason.EvictedFor(Total));
+            idle.TryEvictOldestIdle(Total.EvictionReason);
             return;
         }
 
@@ -290,7 +289,7 @@ internal sealed class HostLimit
             server is { State: ServerState.Active, Kind: ServerKind.Shared, CloseReason: null }
         );
         if (server is not null)
-            server.CloseReason = YieldReason;
+            server.CloseReason = CloseReason.Yielded;
         return server is not null;
     }
 

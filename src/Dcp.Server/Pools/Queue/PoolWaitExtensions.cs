@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>Ends a client's wait in a pool's queue without a server.</summary>
@@ -33,7 +35,7 @@ internal static class PoolWaitExtensions
         if (server.DedicatedStartup is null)
             pool.Return(server);
         else
-            pool.Discard(server, PoolReason.ClientLeft);
+            pool.Discard(server, CloseReason.ClientLeft);
         return true;
     }
 

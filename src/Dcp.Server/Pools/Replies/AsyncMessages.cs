@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -31,7 +32,7 @@ internal static class AsyncMessages
     }
 
     /// <summary>Reads the messages. Returns the reason if the server can no longer be used; otherwise null.</summary>
-    internal static string? Drain(ServerConnection server)
+    internal static CloseReason? Drain(ServerConnection server)
     {
         try
         {
@@ -42,11 +43,11 @@ internal static class AsyncMessages
             // An error in dcp closes this server, and does not affect the caller.
             server.Pool.Set.Log.InternalError(exception, server.LogName);
             server.Connection!.MarkBroken();
-            return "internal error";
+            return CloseReason.InternalError;
         }
     }
 
-    private static string? DrainCore(ServerConnection server)
+    private static CloseReason? DrainCore(ServerConnection server)
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(MaxMessageLength);
@@ -56,7 +57,7 @@ internal static class AsyncMessages
             if (!scanner.TryReadComplete(input, out var total))
             {
                 // An incomplete message may still be completed by the next data. The server is not usable meanwhile.
-                return input.Length > MaxMessageLength ? "idle server sent too much" : null;
+                return input.Length > MaxMessageLength ? CloseReason.IdleOverflow : null;
             }
 
             var body = input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
@@ -69,7 +70,7 @@ internal static class AsyncMessages
                     break;
                 case BackendCode.ParameterStatus:
                     if (!ParameterStatusMessage.TryParse(body, out var status))
-                        return "malformed ParameterStatus from server";
+                        return CloseReason.MalformedParameter;
                     server.OnParameterStatus(
                         Encoding.UTF8.GetString(status.Name),
                         Encoding.UTF8.GetString(status.Value)
@@ -77,11 +78,11 @@ internal static class AsyncMessages
                     break;
                 case BackendCode.ErrorResponse:
                     if (!ErrorFields.TryParse(body, out var error))
-                        return "malformed error from server";
+                        return CloseReason.MalformedError;
                     server.OnError(isShutdown: error!.SqlState == SqlState.AdminShutdown);
-                    return $"server closed: {error.Message}";
+                    return CloseReason.ServerError.WithDetail(error.Message);
                 default:
-                    return "unexpected message from idle server";
+                    return CloseReason.IdleMessage;
             }
 
             connection.Consume(total);

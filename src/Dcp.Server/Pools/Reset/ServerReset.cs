@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Dcp.Server.Config;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -70,12 +71,12 @@ internal static class ServerReset
             : shouldAudit ? await SessionAudit.RunAsync(server)
             : null;
         if (error is not null)
-            pool.Discard(server, $"session could not be reset: {error.Message}");
+            pool.Discard(server, CloseReason.ResetFailed.WithDetail(error.Message));
         else if (
             pool.Database.Schema.IsRefreshDue(pool, server.Reactor.Now)
             && !await pool.Database.Schema.RefreshAsync(server)
         )
-            pool.Discard(server, "not in sync");
+            pool.Discard(server, CloseReason.NotInSyncAfterReset);
         else
             pool.Return(server);
     }
@@ -108,9 +109,9 @@ internal static class ServerReset
             : needsReset ? await RunAsync(server)
             : null;
         if (error is not null)
-            pool.Discard(server, $"reset query failed: {error.Message}");
+            pool.Discard(server, CloseReason.ResetQueryFailed.WithDetail(error.Message));
         else if (shouldRefreshSchema && !await pool.Database.Schema.RefreshAsync(server))
-            pool.Discard(server, "not in sync");
+            pool.Discard(server, CloseReason.NotInSyncAfterReset);
         else
             pool.Return(server);
     }
@@ -131,7 +132,7 @@ internal static class ServerReset
     internal static async Task RollBackAsync(ServerConnection server)
     {
         if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
-            server.Pool.Discard(server, $"transaction could not be rolled back: {error.Message}");
+            server.Pool.Discard(server, CloseReason.RollbackFailed.WithDetail(error.Message));
         else
             await ReturnAsync(server, needsReset: true, keepSequences: true);
     }

@@ -19,7 +19,7 @@ internal sealed class HostFailures(TargetSet targets)
     /// <summary>Records a failed login, and releases the host's connection.</summary>
     internal void RecordFailure(TargetState target, ServerLoginFailure failure)
     {
-        TargetSet.Release(target);
+        target.Release();
         if (failure.Error.SqlState == SqlState.TooManyConnections)
             _tooManyConnections = failure;
         if (failure.ConnectError is { } reason)

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -22,23 +23,19 @@ internal static class RoleCheck
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
         var queryTimeline = !target.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
         if (await probe.RunAsync(server.LoginParameters, queryRole: true, queryTimeline) is not { } info)
-            return CloseAndFail(server, "could not determine whether the server is writable");
+            return CloseAndFail(server, CloseReason.RoleUnknown);
         target.HidesTimeline |= probe.HidesTimeline;
         var role = info.Role;
         DatabaseTargets.ApplyHostInfo(server.Pool.Set, server.Pool.Database, target, info);
         if (target.Successor is { } successor)
-            return CloseAndFail(server, $"server was replaced: {successor.Name} is the primary", isWrongRole: true);
+            return CloseAndFail(server, CloseReason.PrimaryReplaced.Format(successor.Name), isWrongRole: true);
         var hasRequiredRole =
             requiredRole == SessionAttrs.PreferStandby
                 ? role.InRecovery || !targets.Members.Any(MayBeStandby)
                 : role.Satisfies(requiredRole);
         return hasRequiredRole
             ? null
-            : CloseAndFail(
-                server,
-                $"server is a {role.Label}, which does not match target_session_attrs",
-                isWrongRole: true
-            );
+            : CloseAndFail(server, CloseReason.WrongRole.Format(role.Label), isWrongRole: true);
 
         bool MayBeStandby(TargetState other) =>
             !ReferenceEquals(other, target) && other.IsAvailable && other.Role is null or { InRecovery: true };
@@ -53,12 +50,16 @@ internal static class RoleCheck
     }
 
     /// <param name="isWrongRole">The host is healthy, but has another role.</param>
-    private static ServerLoginFailure CloseAndFail(ServerConnection server, string message, bool isWrongRole = false)
+    private static ServerLoginFailure CloseAndFail(
+        ServerConnection server,
+        CloseReason reason,
+        bool isWrongRole = false
+    )
     {
         FrontendMessages.WriteTerminate(server.Connection!);
         server.Connection!.Close();
         return new ServerLoginFailure(
-            new PoolError(SqlState.ConnectionFailure, message),
+            new PoolError(SqlState.ConnectionFailure, reason),
             IsRejected: false,
             IsUnreachable: isWrongRole
         )

@@ -103,16 +103,16 @@ internal static class ServerActivator
                 failure.IsRejected && !server.IsListening
                     ? failure.Error with
                     {
-                        Message = "login failed",
+                        Reason = CloseReason.LoginFailed,
                         Detail = failure.Error.Message,
                     }
                     : failure.ClientError;
-            server.Pool.Discard(server, failure.IsRejected ? error.Message : failure.Error.Message);
+            server.Pool.Discard(server, failure.IsRejected ? error.Reason : failure.Error.Reason);
             owner.Failure = error;
         }
         else if (owner.IsAbandoned)
         {
-            server.Pool.Discard(server, PoolReason.ClientLeft);
+            server.Pool.Discard(server, CloseReason.ClientLeft);
             return;
         }
         else
@@ -135,7 +135,7 @@ internal static class ServerActivator
             // An error in dcp. The caller closes the server, and its slot in the pool is free again.
             server.Pool.Set.Log.InternalError(exception, server.LogName);
             failure = new ServerLoginFailure(
-                new PoolError(SqlState.InternalError, "internal error"),
+                new PoolError(SqlState.InternalError, CloseReason.InternalError),
                 IsRejected: false
             );
         }
@@ -173,7 +173,7 @@ internal static class ServerActivator
         OnLoginFailed(
             server,
             new ServerLoginFailure(
-                new PoolError(SqlState.ConnectionFailure, PoolReason.ServerClosed),
+                new PoolError(SqlState.ConnectionFailure, CloseReason.ServerClosed),
                 IsRejected: false,
                 IsUnreachable: true
             )
@@ -186,7 +186,7 @@ internal static class ServerActivator
         var maxDelay = GetMaxRetryDelay(pool, failure);
         var now = server.Reactor.Clock.GetTimestamp();
         var decision = pool.WithLock(scheduler => scheduler.OnLoginFailed(failure, maxDelay, now));
-        pool.Discard(server, failure.Error.Message);
+        pool.Discard(server, failure.Error.Reason);
         // Waiting does not help after a rejection by the server itself.
         if (decision.Action == PoolAction.Fail)
             pool.FailWaiters(failure.ClientError, onlyInLogin: !failure.IsRejected);
@@ -220,7 +220,7 @@ internal static class ServerActivator
     {
         var settings = server.Pool.Settings;
         // Messages that the server sent while idle are read first, because one may be its goodbye.
-        var problem = server.Connection!.IsAlive ? AsyncMessages.Drain(server) : ServerConnection.CrashedMessage;
+        var problem = (server.Connection!.IsAlive ? AsyncMessages.Drain(server) : CloseReason.ServerLost)?.Text;
         if (problem is null && settings.CheckQuery is { } query)
         {
             var error = await ServerQuery.RunAsync(server, query, GetCheckTimeout(server));
@@ -230,6 +230,6 @@ internal static class ServerActivator
         if (problem is null)
             server.Pool.Return(server);
         else
-            server.Pool.Discard(server, $"check query failed: {problem}");
+            server.Pool.Discard(server, CloseReason.CheckFailed.WithDetail(problem));
     }
 }

@@ -1,4 +1,5 @@
 using Dcp.Net;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -10,7 +11,7 @@ namespace Dcp.Server.Pools;
 internal readonly record struct ServerConnectResult(
     Connection? Connection,
     string Tls,
-    string Error,
+    CloseReason? Error = null,
     bool IsUnreachable = false,
     PoolError? CertificateError = null
 )

@@ -18,7 +18,7 @@ internal static class ServerConnector
     /// <summary>The error for clients. The log has the details of the certificate.</summary>
     private static readonly PoolError s_wrongCertificate = new(
         SqlState.ConnectionFailure,
-        "could not verify the certificate of the database host"
+        CloseReason.HostCertificateInvalid
     );
 
     /// <summary>
@@ -52,11 +52,15 @@ internal static class ServerConnector
         if (result.Connection is not { } connection)
         {
             var reason = ConnectError.Describe(result.Error, endPoint);
-            return Failed($"connect failed: {reason}") with { IsUnreachable = true, ConnectError = reason };
+            return Failed(CloseReason.ConnectFailed.WithDetail(reason)) with
+            {
+                IsUnreachable = true,
+                ConnectError = reason,
+            };
         }
 
         if (client is null)
-            return new ServerConnectResult(connection, "", "");
+            return new ServerConnectResult(connection, "");
         return tls.IsDirect
             ? await HandshakeAsync(connection, client, target, user, isDirect: true, deadline.Remaining)
             : await EncryptAsync(connection, client, encryption, target, user, deadline);
@@ -77,11 +81,11 @@ internal static class ServerConnector
         if (response == 'S')
             return await HandshakeAsync(connection, client, target, user, isDirect: false, deadline.Remaining);
         if (response == 'N' && encryption == Encryption.IfOffered)
-            return new ServerConnectResult(connection, "", "");
+            return new ServerConnectResult(connection, "");
         connection.Abort();
         if (response == NoResponse)
-            return Failed("connect timeout") with { IsUnreachable = true };
-        return Failed(response == 'N' ? "server does not support TLS" : "server did not respond to the SSL request");
+            return Failed(CloseReason.ConnectTimeout) with { IsUnreachable = true };
+        return Failed(response == 'N' ? CloseReason.TlsUnsupported : CloseReason.NoSslResponse);
     }
 
     private static async Task<ServerConnectResult> HandshakeAsync(
@@ -99,27 +103,29 @@ internal static class ServerConnector
         {
             // A server that accepts TLS without confirming the protocol's name may not be PostgreSQL.
             if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
-                return new ServerConnectResult(encrypted, TlsNames.Describe(encrypted), "");
+                return new ServerConnectResult(encrypted, TlsNames.Describe(encrypted));
             encrypted.Abort();
-            return Failed("server accepted direct TLS without PostgreSQL's ALPN protocol name");
+            return Failed(CloseReason.NoAlpn);
         }
 
         return handshake.Failure switch
         {
             TlsFailure.Certificate or TlsFailure.Name => Failed(
-                $"TLS handshake failed: certificate verify failed: {handshake.Error}"
+                CloseReason.TlsFailed.WithDetail($"certificate verify failed: {handshake.Error}")
             ) with
             {
                 IsUnreachable = true,
                 CertificateError = s_wrongCertificate,
             },
-            TlsFailure.Alert when TlsAlert.FindCertificateAlert(handshake.Error) is { } alert => Failed(alert) with
+            TlsFailure.Alert when TlsAlert.FindCertificateAlert(handshake.Error) is { } alert => Failed(
+                CloseReason.FromMessage(alert)
+            ) with
             {
                 CertificateError = CertificateRejected(user, alert),
                 IsTlsFailure = true,
             },
-            TlsFailure.Timeout => Failed($"TLS handshake failed: {handshake.Error}"),
-            _ => Failed($"TLS handshake failed: {handshake.Error}") with { IsTlsFailure = true },
+            TlsFailure.Timeout => Failed(CloseReason.TlsFailed.WithDetail(handshake.Error)),
+            _ => Failed(CloseReason.TlsFailed.WithDetail(handshake.Error)) with { IsTlsFailure = true },
         };
     }
 
@@ -153,23 +159,22 @@ internal static class ServerConnector
     /// <summary>The error after the database has rejected the user's certificate. It concerns only this user.</summary>
     /// <param name="alert">From <see cref="TlsAlert.FindCertificateAlert"/>.</param>
     internal static PoolError CertificateRejected(string user, string alert) =>
-        new(SqlState.InvalidAuthorization, $"the database rejected the TLS certificate of user \"{user}\": {alert}");
+        new(SqlState.InvalidAuthorization, CloseReason.UserCertificateRejected.Format(user, alert));
 
     /// <summary>The client's error has only the names of the files. The log has their paths.</summary>
     private static ServerConnectResult NoCertificate(string user, IReadOnlyList<string> problems)
     {
-        const string prefix = "no usable TLS client certificate for user";
         var brief = problems.Select(text =>
             string.Join(' ', text.Split(' ').Select(word => word.StartsWith('/') ? Path.GetFileName(word) : word))
         );
-        return Failed($"{prefix} \"{user}\": {string.Join("; ", problems)}") with
+        return Failed(CloseReason.NoUserCertificate.Format(user, string.Join("; ", problems))) with
         {
             CertificateError = new PoolError(
                 SqlState.InvalidAuthorization,
-                $"{prefix} \"{user}\": {string.Join("; ", brief)}"
+                CloseReason.NoUserCertificate.Format(user, string.Join("; ", brief))
             ),
         };
     }
 
-    private static ServerConnectResult Failed(string error) => new(null, "", error);
+    private static ServerConnectResult Failed(CloseReason error) => new(null, "", error);
 }

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -43,15 +44,15 @@ internal static partial class ServerLogin
             }
 
             if (target is null)
-                return failures.Summarize(failure ?? Unavailable("no target is up"));
+                return failures.Summarize(failure ?? Unavailable(CloseReason.NoTarget));
             if (failure is not null && !ReferenceEquals(previous?.Entry, target.Entry))
                 LogAttempt(server, failure);
             previous = target;
             tried.Add(target);
             if (deadline.IsExpired)
             {
-                TargetSet.Release(target);
-                return failures.Summarize(failure ?? Unavailable("connect timeout"));
+                target.Release();
+                return failures.Summarize(failure ?? Unavailable(CloseReason.ConnectTimeout));
             }
 
             var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - tried.Count);
@@ -118,7 +119,7 @@ internal static partial class ServerLogin
         {
             server.Pool.Set.Log.InternalError(exception, server.LogName);
             server.Connection?.Abort();
-            return ConnectionFailed($"cannot log in to the database: {exception.Message}");
+            return ConnectionFailed(CloseReason.FromMessage($"cannot log in to the database: {exception.Message}"));
         }
     }
 
@@ -128,7 +129,7 @@ internal static partial class ServerLogin
         targets.OnConnected(target);
         // The host may have been taken out of use during the login.
         if (!target.IsAvailable)
-            server.CloseReason ??= DrainDecision.Drained;
+            server.CloseReason ??= CloseReason.HostDrained;
         server.OnAccepted();
         DatabaseTargets.OnRoleReported(server);
     }

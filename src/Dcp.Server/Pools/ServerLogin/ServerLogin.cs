@@ -4,6 +4,7 @@ using Dcp.Net.Tls;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Schema;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
@@ -21,7 +22,7 @@ internal static partial class ServerLogin
     private static void LogAttempt(ServerConnection server, ServerLoginFailure failure) =>
         server.Pool.Set.Log.ServerClosed(
             server.LogName,
-            failure.Error.Message,
+            failure.Error.Reason,
             (long)server.Reactor.Elapsed(server.StartedAt, server.Reactor.Now).TotalSeconds
         );
 
@@ -35,11 +36,11 @@ internal static partial class ServerLogin
         var target = targetState.Entry.Target;
         if (targetState.EndPoint is not { } endPoint)
             return target.Host.Length == 0
-                ? Unavailable("the database entry has no host") with
+                ? Unavailable(CloseReason.NoHost) with
                 {
-                    ConnectError = "the database entry has no host",
+                    ConnectError = CloseReason.NoHost.Text,
                 }
-                : Unavailable($"server DNS lookup failed: {target.Host}") with
+                : Unavailable(CloseReason.LookupFailed.WithDetail(target.Host)) with
                 {
                     ConnectError = "could not resolve host name",
                 };
@@ -95,13 +96,13 @@ internal static partial class ServerLogin
             deadline.Remaining
         );
         if (result.CertificateError is { } certificateError)
-            return Rejected(server, certificateError, result.Error) with
+            return Rejected(server, certificateError, result.Error!.Text) with
             {
                 IsHostSpecific = result.IsUnreachable,
                 MayDependOnEncryption = result.IsTlsFailure,
             };
         if (result.Connection is not { } connection)
-            return ConnectionFailed($"{result.Error} ({target})") with
+            return ConnectionFailed(result.Error!.WithHost($"{target}")) with
             {
                 IsUnreachable = result.IsUnreachable,
                 MayDependOnEncryption = result.IsTlsFailure,
@@ -112,13 +113,13 @@ internal static partial class ServerLogin
             ?? (
                 await LoginSettings.LoadAsync(server, deadline.Remaining)
                     ? null
-                    : ConnectionFailed("connect_query left the connection unusable")
+                    : ConnectionFailed(CloseReason.ConnectQueryFailed)
             )
             ?? await LoadSchemaAsync(server);
         if (failure is null)
             await LocalityProbe.RunAsync(server, targetState, deadline.Remaining);
         if (failure is null && !server.IsUsable)
-            failure = Unavailable("server was not ready after login");
+            failure = Unavailable(CloseReason.NotReadyAfterLogin);
         if (failure is not null)
             connection.Abort();
 
@@ -169,11 +170,11 @@ internal static partial class ServerLogin
                 if (step is not null)
                     continue;
                 if (deadline.IsExpired)
-                    return Unavailable("connect timeout");
+                    return Unavailable(CloseReason.ConnectTimeout);
                 if (GetCertificateAlert(connection) is { } alert)
                     return Rejected(server, ServerConnector.CertificateRejected(server.Pool.User.Name, alert), alert);
                 if (!connection.IsAlive)
-                    return ConnectionFailed("server closed the connection during login") with
+                    return ConnectionFailed(CloseReason.ClosedDuringLogin) with
                     {
                         ClosedAfterCertificate = SentUserCertificate(server) && !hasResponse,
                     };
@@ -238,7 +239,7 @@ internal static partial class ServerLogin
             return null;
 
         // The next server need not ask again, so clients do not see this error.
-        return Unavailable("server was not ready after login");
+        return Unavailable(CloseReason.NotReadyAfterLogin);
     }
 
     /// <summary>
@@ -270,14 +271,14 @@ internal static partial class ServerLogin
         return new ServerLoginFailure(error, IsRejected: true);
     }
 
-    private static ServerLoginFailure Unavailable(string message) =>
-        ConnectionFailed(message) with
+    private static ServerLoginFailure Unavailable(CloseReason reason) =>
+        ConnectionFailed(reason) with
         {
             IsUnreachable = true,
         };
 
-    private static ServerLoginFailure ConnectionFailed(string message) =>
-        new(new PoolError(SqlState.ConnectionFailure, message), IsRejected: false);
+    private static ServerLoginFailure ConnectionFailed(CloseReason reason) =>
+        new(new PoolError(SqlState.ConnectionFailure, reason), IsRejected: false);
 
     /// <summary>
     /// Forgets the error that the database does not exist. A healthy host gives it, and it may change at any moment, so

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
 
@@ -31,7 +32,7 @@ internal sealed class DefaultsChangeDetector
             return;
 
         _last = new Login(target, defaults, reactor.Now);
-        server.Pool.DrainTarget(target, Pool.ConfigurationChanged, abort: false);
+        server.Pool.DrainTarget(target, CloseReason.ConfigurationChanged, abort: false);
         server.CloseReason = null;
     }
 

@@ -22,7 +22,7 @@ internal readonly struct PoolServers(int reactorCount)
         Shared.All.Any(server => server.State != ServerState.New && server.CloseReason is null);
 
     /// <summary>A server is being closed because another client needs its slot.</summary>
-    internal bool IsEvicting => Shared.All.Any(server => PoolReason.IsEviction(server.CloseReason));
+    internal bool IsEvicting => Shared.All.Any(server => server.CloseReason is { IsEviction: true });
 
     internal ServerLists this[ServerKind kind] =>
         kind switch

@@ -89,7 +89,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// The reason to close the server when it comes back, such as a changed configuration or a pause; null if it may
     /// stay. Any thread.
     /// </summary>
-    internal string? CloseReason { get; set; }
+    internal CloseReason? CloseReason { get; set; }
 
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
     internal int PendingCancels { get; set; }

@@ -15,11 +15,8 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 {
-    /// <summary>PgBouncer's words for a server that has ended without a reason.</summary>
-    internal const string CrashedMessage = "server conn crashed?";
-
     private readonly Reactor _firstReactor;
-    private string? _abortReason;
+    private CloseReason? _abortReason;
 
     internal ServerConnection(Pool pool, Reactor reactor)
     {
@@ -60,8 +57,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ChannelSet Channels { get; private set; } = ChannelSet.Empty;
 
     internal ResidualState Residue;
-
-    internal DirtyState DirtyState => Residue.Dirty;
 
     /// <summary>The number of dcp's own statements whose replies come before those in <see cref="Replies"/>.</summary>
     internal int PendingPrependedResponses { get; private set; }
@@ -195,7 +190,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal void ReleaseTarget()
     {
         if (TargetState is { } targetState)
-            TargetSet.Release(targetState);
+            targetState.Release();
         TargetState = null;
     }
 
@@ -217,7 +212,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     /// <summary>Closes the connection, with a Terminate message where possible. The pool calls this.</summary>
-    internal void Close(string reason)
+    internal void Close(CloseReason reason)
     {
         Pool.Set.Log.ServerClosed(LogName, reason, (long)Reactor.Elapsed(StartedAt, Reactor.Now).TotalSeconds);
         ReleaseTarget();
@@ -235,7 +230,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     /// <summary>Breaks the connection while a client uses it. The client then finds it lost.</summary>
-    internal void Abort(string reason)
+    internal void Abort(CloseReason reason)
     {
         _abortReason = reason;
         Connection?.MarkBroken();
@@ -245,10 +240,10 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ErrorFields ConnectionLostError =>
         ErrorFields.Fatal(
             // PostgreSQL's error for a primary that is shut down because another one replaces it.
-            _abortReason == DrainDecision.Replaced
+            _abortReason == CloseReason.HostReplaced
                 ? SqlState.AdminShutdown
                 : SqlState.ConnectionFailure,
-            _abortReason is { } reason ? $"server connection closed: {reason}" : CrashedMessage
+            _abortReason is { } reason ? $"server connection closed: {reason}" : CloseReason.ServerLost.Text
         );
 
     /// <summary>
@@ -260,7 +255,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         // A server that has closed the connection may have sent the reason.
         var reason = connection.IsAlive || !connection.Input.IsEmpty ? AsyncMessages.Drain(this) : null;
         if (!connection.IsAlive)
-            reason ??= CrashedMessage;
+            reason ??= CloseReason.ServerLost;
         if (reason is not null)
             Pool.OnIdleServerLost(this, reason);
     }

@@ -163,7 +163,8 @@ internal static class ServerQuery
                     return error;
                 // Notifications and other asynchronous messages may follow. The last one may be incomplete.
                 if (isComplete && AsyncMessages.Drain(server) is { } reason)
-                    return error ?? ConnectionError(reason, server.HasSentShutdown ? SqlState.AdminShutdown : null);
+                    return error
+                        ?? ConnectionError(reason.Text, server.HasSentShutdown ? SqlState.AdminShutdown : null);
                 if (isComplete && connection.Input.IsEmpty)
                     return error ?? (server.CanRunQuery ? null : server.ConnectionLostError);
                 if (deadline.IsExpired)

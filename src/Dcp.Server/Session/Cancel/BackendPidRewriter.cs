@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
@@ -137,7 +138,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         if (server.IsUsable)
             server.Pool.Return(server);
         else
-            server.Pool.Discard(server, isTerminated ? StopRequest.Terminated.Reason : "server not in sync");
+            server.Pool.Discard(server, isTerminated ? StopRequest.Terminated.Reason : CloseReason.NotInSync);
     }
 
     /// <summary>

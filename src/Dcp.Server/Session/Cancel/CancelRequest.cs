@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -24,14 +25,14 @@ internal static class CancelRequest
         if (PeerCancelForwarder.Find(session.Host, packet) is { } peer)
         {
             var isAccepted = await session.Host.PeerCancels.ForwardAsync(session, peer, packet);
-            session.Finish(isAccepted ? "successful cancel request" : "failed cancel request");
+            session.Finish(isAccepted ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
             return;
         }
 
         var secret = packet.CancelKey.ToArray();
         if (await RunLocalAsync(session.Host, packet.ProcessId, secret) is { } confirmed)
         {
-            session.Finish(confirmed ? "successful cancel request" : "cancel_wait_timeout");
+            session.Finish(confirmed ? CloseReason.CancelSucceeded : CloseReason.CancelTimeout);
             return;
         }
 
@@ -39,7 +40,7 @@ internal static class CancelRequest
         var isFound =
             isLocal
             || (session.Host.CancelOnOtherNodes is { } cancelRemote && await cancelRemote(packet.ProcessId, secret));
-        session.Finish(isFound ? "successful cancel request" : "failed cancel request");
+        session.Finish(isFound ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
     }
 
     /// <summary>Runs a request that a peer has passed on. True if the client is, or may be, on this host.</summary>
@@ -122,7 +123,7 @@ internal static class CancelRequest
         finally
         {
             if (outcome == Outcome.Unconfirmed)
-                server.CloseReason ??= "cancel request was never confirmed";
+                server.CloseReason ??= CloseReason.CancelUnconfirmed;
             server.Pool.OnCancelCompleted(server);
         }
 
@@ -181,7 +182,7 @@ internal static class CancelRequest
             return Outcome.NotSent;
         var confirmed = await SendAsync(connection, server.ProcessId, server.CancelKey, timeout);
         if (server.Dialect.ForwardsCancelRequests)
-            server.CloseReason ??= "canceled: the request may still take effect";
+            server.CloseReason ??= CloseReason.CancelPending;
         return confirmed ? Outcome.Confirmed : Outcome.Unconfirmed;
     }
 

@@ -95,7 +95,7 @@ internal static class QueueTimeouts
         session.Host.Log.Warn($"{session.LogName} no server connection became available: {detail}");
         return stop with
         {
-            Error = ErrorFields.Create("FATAL", stop.Error!.SqlState, stop.Reason, detail, AdvisoryLockHint),
+            Error = ErrorFields.Create("FATAL", stop.Error!.SqlState, stop.Reason.Text, detail, AdvisoryLockHint),
         };
     }
 }

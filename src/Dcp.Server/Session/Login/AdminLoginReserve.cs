@@ -14,9 +14,9 @@ internal sealed class AdminLoginReserve
     /// <summary>Limit of clients beyond max_client_conn that may log in as administrators at the same time.</summary>
     internal const int MaxPendingLogins = 10;
 
-    private static readonly StopRequest s_evicted = new(
-        "no more connections allowed (max_client_conn)",
-        ErrorFields.Fatal(SqlState.TooManyConnections, "no more connections allowed (max_client_conn)")
+    private static readonly StopRequest s_evicted = StopRequest.Fatal(
+        SqlState.TooManyConnections,
+        "no more connections allowed (max_client_conn)"
     );
 
     private readonly Lock _lock = new();

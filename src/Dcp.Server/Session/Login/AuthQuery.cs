@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
@@ -155,7 +156,7 @@ internal static class AuthQuery
                 if (failure.SqlState == SqlState.InvalidCatalogName)
                     return (null, IsNowhere: true);
                 // The client has not logged in yet, so the error says nothing about the database or its host.
-                session.Fail(SqlState.CannotConnectNow, "authentication is temporarily unavailable");
+                session.Fail(SqlState.CannotConnectNow, CloseReason.AuthUnavailable);
                 return default;
             }
 
@@ -202,7 +203,9 @@ internal static class AuthQuery
             session.Host.Log.ClientProblem(server.LogName, $"error in auth_query: {error.Severity} {error.Message}");
         server.Pool.Discard(
             server,
-            error is not null ? "error response from auth_query" : result.Problem ?? "server not in sync"
+            error is not null ? CloseReason.AuthQueryFailed
+                : result.Problem is { } problem ? CloseReason.FromMessage(problem)
+                : CloseReason.NotInSync
         );
         if (!canRetry)
             session.Fail(SqlState.ConfigurationFileError, ConfigError);

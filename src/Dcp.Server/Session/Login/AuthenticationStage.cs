@@ -1,6 +1,7 @@
 using Dcp.Server.Config;
 using Dcp.Server.Config.Hba;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
@@ -107,10 +108,7 @@ internal static class AuthenticationStage
             return session.Fail(SqlState.ObjectNotInPrerequisiteState, $"database \"{database.Name}\" is disabled");
         var entry = database.Config;
         if (entry.User is null && registry.Settings.AuthType == AuthType.Any)
-            return session.Fail(
-                SqlState.InvalidAuthorization,
-                $"auth_type=any requires a forced user, but database \"{database.Name}\" has none"
-            );
+            return session.Fail(SqlState.InvalidAuthorization, CloseReason.NoForcedUser.Format(database.Name));
         if (!SignedIdentity.Check(session, entry))
             return false;
         var limits = registry.Config.GetSettings(entry, session.UserName);
@@ -120,7 +118,7 @@ internal static class AuthenticationStage
         PoolAssigner.Assign(session, database);
         // This may be a new user of the same name, who must not get the old user's servers.
         if (isOther && entry.User is null)
-            session.Pool!.CloseAll("the user's password has changed");
+            session.Pool!.CloseAll(CloseReason.PasswordChanged);
         return true;
     }
 }

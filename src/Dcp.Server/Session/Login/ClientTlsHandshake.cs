@@ -22,7 +22,7 @@ internal static class ClientTlsHandshake
         var result = await TlsConnection.AcceptAsync(plain, server, session.Host.Settings.ClientLoginTimeout);
         if (result.Connection is not { } encrypted)
         {
-            session.Finish($"TLS handshake failed: {result.Error}");
+            session.Finish(CloseReason.TlsFailed.WithDetail(result.Error));
             return false;
         }
 
@@ -30,7 +30,7 @@ internal static class ClientTlsHandshake
         session.Identity = session.Identity with { Tls = TlsNames.Describe(encrypted) };
         if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.Protocol)
             return true;
-        session.Finish("received direct TLS connection request without ALPN protocol negotiation extension");
+        session.Finish(CloseReason.DirectTlsWithoutAlpn);
         return false;
     }
 }

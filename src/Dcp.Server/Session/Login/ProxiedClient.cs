@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Server.Frontends;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -30,7 +31,7 @@ internal static class ProxiedClient
             if (!ProxyHeader.TryRead(connection.Input, out var length, out var addresses))
             {
                 if (ProxyHeader.HasSignature(connection.Input))
-                    return Reject(session, "PROXY header is invalid");
+                    return Reject(session, CloseReason.ProxyHeaderInvalid);
                 session.Identity = session.Identity with { LacksProxyHeader = true };
                 return true;
             }
@@ -45,7 +46,7 @@ internal static class ProxiedClient
             }
 
             if (!connection.IsAlive && !connection.Input.IsEmpty)
-                return Reject(session, "PROXY header is incomplete");
+                return Reject(session, CloseReason.ProxyHeaderIncomplete);
             if (!await session.WaitForEventAsync())
                 return false;
         }
@@ -76,7 +77,7 @@ internal static class ProxiedClient
         if (!ProxyHeader.HasSignature(session.Connection.Input))
             return false;
         if (!EndIfLost(session))
-            Reject(session, $"PROXY header not allowed from {LoginRule.GetClientAddress(session)} (accept_proxy_from)");
+            Reject(session, CloseReason.ProxyNotAllowed.Format(LoginRule.GetClientAddress(session)));
         return true;
     }
 
@@ -88,13 +89,13 @@ internal static class ProxiedClient
     {
         if (session.Connection is not { RemoteEndPoint: null, LocalEndPoint: IPEndPoint })
             return false;
-        session.Finish("client connection lost");
+        session.Finish(CloseReason.ClientLost);
         return true;
     }
 
-    private static bool Reject(ClientSession session, string reason)
+    private static bool Reject(ClientSession session, CloseReason reason)
     {
-        session.Host.Log.LoginFailed(session.LogName, reason);
+        session.Host.Log.LoginFailed(session.LogName, reason.Text);
         session.Finish(reason);
         return false;
     }

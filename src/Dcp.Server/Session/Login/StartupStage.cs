@@ -90,7 +90,7 @@ internal static class StartupStage
         {
             // The client speaks another protocol. PostgreSQL sends no response either.
             if (!ProxiedClient.TryRejectUntrustedHeader(session))
-                session.Finish("invalid length of startup packet");
+                session.Finish(CloseReason.InvalidStartupLength);
         }
 
         connection.Consume(consumed);
@@ -137,7 +137,7 @@ internal static class StartupStage
     {
         if (session.Host.Tls.Server is { } tls && session.Connection.PeerUserId is null)
             return await ClientTlsHandshake.RunAsync(session, tls, isDirect: true);
-        session.Finish("direct TLS connection request, but client TLS is disabled");
+        session.Finish(CloseReason.DirectTlsDisabled);
         return false;
     }
 
@@ -145,10 +145,7 @@ internal static class StartupStage
     {
         var parameters = packet.Parameters;
         if (parameters.User!.Length > MaxNameLength || parameters.Database!.Length > MaxNameLength)
-            return session.Fail(
-                SqlState.InvalidAuthorization,
-                $"user and database names are limited to {MaxNameLength} characters"
-            );
+            return session.Fail(SqlState.InvalidAuthorization, CloseReason.NameTooLong.Format(MaxNameLength));
         var database = VirtualCluster.NormalizeName(session.Host.Registry.Config, parameters.Database);
         var entry = resolveEntry is null || database == DcpConfig.ConsoleDatabase ? database : resolveEntry(database);
         session.Identity = session.Identity with

@@ -136,7 +136,7 @@ internal static class WelcomeStage
             if (session.Waiter.Failure is { } failure)
             {
                 session.Waiter.Failure = null;
-                session.Fail(failure.SqlState, failure.Message, failure.Detail);
+                session.Fail(failure.SqlState, failure.Reason, failure.Detail);
                 return null;
             }
 

@@ -4,6 +4,7 @@ using Dcp.Server.Config;
 using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -15,6 +16,11 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class NotificationRelay
 {
+    internal static readonly ErrorFields ListenerSilentError = ErrorFields.Fatal(
+        SqlState.ConnectionFailure,
+        CloseReason.ListenerSilent.Text
+    );
+
     /// <summary>
     /// Reads notifications from the client's server outside of a relay, and sends the client those that it does not
     /// receive through the hub.
@@ -94,10 +100,7 @@ internal static class NotificationRelay
             if (!notification.IsAscii && !HasSameEncoding(session.Parameters, subscription))
             {
                 session.Stop(
-                    StopRequest.NotificationsEnded(
-                        SqlState.FeatureNotSupported,
-                        "cannot deliver a notification: client_encoding has changed since LISTEN"
-                    )
+                    StopRequest.NotificationsEnded(SqlState.FeatureNotSupported, CloseReason.NotificationEncoding)
                 );
                 break;
             }
@@ -219,7 +222,7 @@ internal static class NotificationRelay
         // From here on, notifications of the server are no longer passed on, so there is no way back.
         error = await WaitUntilAsync(handover, server, () => handover.HasHubReachedMarker)
             ? await ServerQuery.RunAsync(server, $"UNLISTEN {markerChannel}")
-            : ErrorFields.Fatal(SqlState.ConnectionFailure, "the shared LISTEN connection is not responding");
+            : ListenerSilentError;
         if (error is null && server.IsUsable)
         {
             subscription.CompleteHandover();

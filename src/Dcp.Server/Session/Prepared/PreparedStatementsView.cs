@@ -1,6 +1,7 @@
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -50,7 +51,7 @@ internal static class PreparedStatementsView
         }
 
         if (error is not null || !server.CanRunQuery)
-            return session.Lease.Fail("could not restore prepared statements", error);
+            return session.Lease.Fail(CloseReason.StatementRestoreFailed, error);
         aliases.ViewState = StatementViewState.Ready;
         return true;
     }

@@ -1,6 +1,7 @@
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -127,7 +128,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
         CloseAll(server);
         Clear();
         return await ServerQuery.SyncAsync(server) is not { } error
-            || session.Lease.Fail("could not close prepared statements", error);
+            || session.Lease.Fail(CloseReason.StatementCloseFailed, error);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -19,7 +20,7 @@ internal sealed record MovedTransaction(string Sql, TransactionStatus Status = T
     internal static async Task<RelayResult> LeavePrimaryAsync(ClientSession session, ServerConnection server)
     {
         if (await ServerQuery.RunAsync(server, "ROLLBACK") is { } error)
-            session.DiscardServer(error.Message);
+            session.DiscardServer(CloseReason.FromError(error));
         else
             session.ReleaseServer();
         return RelayResult.NeedServer;
@@ -40,9 +41,9 @@ internal sealed record MovedTransaction(string Sql, TransactionStatus Status = T
         }
 
         if (!session.ReadRouter!.IsOnStandby)
-            return session.Lease.Fail("could not begin a transaction", error);
+            return session.Lease.Fail(CloseReason.BeginFailed, error);
         session.ReadRouter.SendToPrimary(RouteReason.Conflict, this);
-        session.DiscardServer(error?.Message ?? ServerConnection.CrashedMessage);
+        session.DiscardServer(CloseReason.FromError(error));
         return true;
     }
 }

@@ -1,5 +1,6 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -109,7 +110,7 @@ internal static class StandbyGuard
         var status = server.Replies.IsInSync ? TransactionStatus.Idle : TransactionStatus.Failed;
         if (!await TransactionReplay.TrySetStatusAsync(server, status))
         {
-            session.Lease.Fail("lost while a request was canceled", null);
+            session.Lease.Fail(CloseReason.LostDuringCancel, null);
             return RelayResult.SessionEnded;
         }
 

@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -16,8 +17,6 @@ namespace Dcp.Server.Session;
 /// </remarks>
 internal sealed class AbandonedServer
 {
-    private const string NotReadyReason = "client disconnect while server was not ready";
-
     /// <summary>
     /// Limit of bytes that are dropped. A server that sends more notices a closed connection with its next rows.
     /// </summary>
@@ -89,12 +88,12 @@ internal sealed class AbandonedServer
     {
         var shouldCancel = server.Pool.Database.Config.CancelsAbandoned == true && server.Replies.IsBusy;
         if (!isDisconnecting)
-            server.Pool.Discard(server, isMidMessage ? "server received a partial message" : "server not in sync");
+            server.Pool.Discard(server, isMidMessage ? CloseReason.PartialMessage : CloseReason.NotInSync);
         else if (!server.Connection!.IsAlive)
-            server.Pool.Discard(server, ServerConnection.CrashedMessage);
+            server.Pool.Discard(server, CloseReason.ServerLost);
         // dcp's own time limits and KILL must also free a server that hangs.
         else if (!session.HasDisconnected && !shouldCancel)
-            server.Pool.Discard(server, NotReadyReason);
+            server.Pool.Discard(server, CloseReason.Abandoned);
         else
             _ = session.Host.Log.WatchAsync(
                 new AbandonedServer(session, server, isMidMessage).RunAsync(),
@@ -104,7 +103,7 @@ internal sealed class AbandonedServer
 
     private async Task RunAsync()
     {
-        var reason = "internal error";
+        CloseReason? reason = CloseReason.InternalError;
         try
         {
             reason = await DrainAsync() ?? await RollBackAsync();
@@ -124,7 +123,7 @@ internal sealed class AbandonedServer
     }
 
     /// <summary>Waits until the server runs nothing. Returns the reason to close it; null if it may stay.</summary>
-    private async Task<string?> DrainAsync()
+    private async Task<CloseReason?> DrainAsync()
     {
         var connection = _server.Connection!;
         Signal signal = new(_server.Reactor);
@@ -134,15 +133,15 @@ internal sealed class AbandonedServer
         {
             _drainer.Drain();
             if (_drainer.IsComplete)
-                return _drainer.IsTainted ? NotReadyReason : null;
+                return _drainer.IsTainted ? CloseReason.Abandoned : null;
             if (
                 !connection.IsAlive
                 || _drainer.DroppedBytes > MaxDroppedBytes
                 || (_drainer.IsOutOfSync && !_server.Replies.IsBusy)
             )
-                return NotReadyReason;
+                return CloseReason.Abandoned;
             if (_timeout > TimeSpan.Zero && HasElapsed(_timeout, _abandonedAt))
-                return "abandoned_timeout";
+                return CloseReason.AbandonedTimeout;
             var isBlockingClients = HasElapsed(s_minRuntime, _server.LastRequestAt) && AreClientsWaiting;
             var shouldCancel = _cancelSetting
                 ?? (isBlockingClients && _commit?.IsPossible(_server.Replies.Status) == false);
@@ -150,12 +149,12 @@ internal sealed class AbandonedServer
             {
                 _lastCancel = (_drainer.FinishedCount, _server.Reactor.Now);
                 if (!await CancelRequest.SendAsync(_server) || _server.Dialect.ForwardsCancelRequests)
-                    return NotReadyReason;
+                    return CloseReason.Abandoned;
                 continue;
             }
 
             if (MustClose)
-                return _server.CloseReason ?? NotReadyReason;
+                return _server.CloseReason ?? CloseReason.Abandoned;
             var isOverdue = HasElapsed(s_maxReuseWait, _abandonedAt);
             if (isBlockingClients && (isOverdue || !shouldCancel) && !_isDetached)
                 _isDetached = _server.Pool.TryDetach(_server);
@@ -205,12 +204,12 @@ internal sealed class AbandonedServer
     private bool HasElapsed(TimeSpan time, long since) => _server.Reactor.Elapsed(since, _server.Reactor.Now) >= time;
 
     /// <summary>Ends the client's transaction. Returns the reason to close the server; null if it may stay.</summary>
-    private async Task<string?> RollBackAsync()
+    private async Task<CloseReason?> RollBackAsync()
     {
         if (_server.CloseReason is { } reason)
             return reason;
         if (_server.Replies.Status != TransactionStatus.Idle)
             await ServerQuery.RunAsync(_server, "ROLLBACK");
-        return _server.IsUsable ? null : NotReadyReason;
+        return _server.IsUsable ? null : CloseReason.Abandoned;
     }
 }

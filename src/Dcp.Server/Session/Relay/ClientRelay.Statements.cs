@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -62,7 +63,7 @@ internal partial struct ClientRelay
     private RelayResult AwaitName(ReadOnlySpan<byte> body) =>
         body.Length < StatementHeader.MaxLength
             ? RelayResult.NeedInput
-            : Reject($"statement name is longer than {StatementHeader.MaxLength >> 10} kB");
+            : Reject(CloseReason.StatementNameTooLong.Format(StatementHeader.MaxLength >> 10));
 
     /// <summary>Begins to collect a message that is longer than the input holds.</summary>
     private RelayResult BeginLongMessage(FrontendCode type, ReadOnlySpan<byte> body, int length, ref RelayCursor cursor)
@@ -138,7 +139,7 @@ internal partial struct ClientRelay
         if (type == FrontendCode.Parse && statements.TryRejectParse(server, afterName, analysis))
             return SkipMessage(length, ref cursor);
         if (type == FrontendCode.Parse && !head.Name.IsEmpty && statements.IsFull)
-            return Reject(StatementLimits.MemoryLimitMessage);
+            return Reject(StatementLimits.MemoryExceeded);
         if (statements.DeferIfDependent(server, type, head.Name, afterName))
             return RelayResult.NeedResponses;
         if (statements.HasShapeChanged(server, type, head.Name))

@@ -2,6 +2,7 @@ using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -46,7 +47,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     private MessageBodyBuffer? _longQuery;
 
     /// <summary>The client's error, after <see cref="RelayResult.ClientViolation"/>.</summary>
-    internal string? Violation { get; private set; }
+    internal CloseReason? Violation { get; private set; }
 
     /// <summary>
     /// The server has received part of a message. A header is only sent when it is complete and the message is allowed.
@@ -159,7 +160,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     private RelayResult ResumeMessage(ClientSession session)
     {
         if (_longMessage?.Continue(session) is { } blocked and not RelayResult.Accepted)
-            return blocked == RelayResult.ClientViolation ? Reject(StatementLimits.MemoryLimitMessage) : blocked;
+            return blocked == RelayResult.ClientViolation ? Reject(StatementLimits.MemoryExceeded) : blocked;
 
         _longMessage = null;
         return _isHeaderHeld ? HandleHeader(session) : RelayResult.Accepted;
@@ -346,7 +347,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         server.Replies.OnSent(request);
     }
 
-    private RelayResult Reject(string violation)
+    private RelayResult Reject(string message) => Reject(CloseReason.FromMessage(message));
+
+    private RelayResult Reject(CloseReason violation)
     {
         Violation = violation;
         return RelayResult.ClientViolation;

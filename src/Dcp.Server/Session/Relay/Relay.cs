@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -62,9 +63,9 @@ internal static class Relay
     internal static bool TryEndSession(ClientSession session, RelayResult result)
     {
         if (result == RelayResult.Terminated)
-            session.Finish("client close request");
+            session.Finish(CloseReason.ClientRequest);
         else if (result == RelayResult.BadLength)
-            session.Finish("invalid message length");
+            session.Finish(CloseReason.InvalidLength);
         else if (result == RelayResult.ClientViolation)
             session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
         else
@@ -116,7 +117,7 @@ internal static class Relay
                 // The server's last messages were passed on. An error is added only if they did not end with one.
                 if (relay.CanInsertMessage && !relay.EndedWithError)
                     session.Fail(server.ConnectionLostError);
-                session.Finish(server.ConnectionLostError.Message);
+                session.Finish(CloseReason.FromError(server.ConnectionLostError));
                 return RelayResult.SessionEnded;
             default:
                 return result;

@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -60,7 +61,7 @@ internal static class ReplicationRelay
             if (waiter.Failure is { } failure)
             {
                 waiter.Failure = null;
-                session.Fail(failure.SqlState, failure.Message, failure.Detail);
+                session.Fail(failure.SqlState, failure.Reason, failure.Detail);
                 return null;
             }
 
@@ -89,7 +90,7 @@ internal static class ReplicationRelay
                 return;
             if (!connection.IsAlive && connection.Input.IsEmpty)
             {
-                session.Finish(sentTerminate ? "client close request" : ServerConnection.CrashedMessage);
+                session.Finish(sentTerminate ? CloseReason.ClientRequest : CloseReason.ServerLost);
                 return;
             }
 

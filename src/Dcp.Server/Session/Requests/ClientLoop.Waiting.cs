@@ -39,7 +39,7 @@ internal static partial class ClientLoop
         if (waiter.Failure is { } failure)
         {
             waiter.Failure = null;
-            session.Fail(failure.SqlState, failure.Message, failure.Detail);
+            session.Fail(failure.SqlState, failure.Reason, failure.Detail);
             return NextAction.End;
         }
 

@@ -229,7 +229,7 @@ internal static partial class ClientLoop
         var server = session.Lease.Server!;
         if (session.Lease.IsUnused && !server.Connection!.IsAlive && session.Lease.TryCountLostServer())
         {
-            session.DiscardServer(ServerConnection.CrashedMessage);
+            session.DiscardServer(CloseReason.ServerLost);
             return NextAction.Continue;
         }
 
@@ -395,7 +395,7 @@ internal static partial class ClientLoop
         {
             if (!server.IsUsable)
             {
-                session.Fail(SqlState.ConnectionFailure, "server not in sync, so the session state is unknown");
+                session.Fail(SqlState.ConnectionFailure, CloseReason.StateLost);
                 return NextAction.End;
             }
 

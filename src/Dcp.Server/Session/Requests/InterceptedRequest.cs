@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -34,7 +35,7 @@ internal static class InterceptedRequest
         var server = lease.Server!;
         if (
             Has(steps, RequestSteps.ReplaceServer)
-            && SessionSync.TryAnotherServer(session, "temp_buffers cannot be changed", isTainted: true)
+            && SessionSync.TryAnotherServer(session, CloseReason.TempBuffersFixed, isTainted: true)
         )
             return RelayResult.NeedServer;
         if (Has(steps, InternalQueries) && lease.PrependedSync is not null)

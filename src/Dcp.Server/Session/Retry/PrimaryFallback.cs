@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -33,7 +34,7 @@ internal static class PrimaryFallback
 
         // A statement that waits for a lock would outlive its connection.
         _ = session.Host.Log.WatchAsync(CancelRequest.SendAsync(server), server.LogName);
-        server.Abort("its standby is down or too far behind");
+        server.Abort(CloseReason.StandbyUnavailable);
     }
 
     /// <summary>

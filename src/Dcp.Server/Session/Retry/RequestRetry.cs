@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -200,10 +201,10 @@ internal sealed class RequestRetry(ClientSession session)
         switch (_reason)
         {
             case RetryReasons.ClosedWhileIdle:
-                return RetryUnstarted(server, "closed while idle: retrying on another connection");
+                return RetryUnstarted(server, CloseReason.ClosedWhileIdle);
             case RetryReasons.NodeDraining:
                 server.OnError(isShutdown: true);
-                return RetryUnstarted(server, "node is draining: retrying on another connection");
+                return RetryUnstarted(server, CloseReason.NodeDraining);
             case RetryReasons.StandbyRejected:
                 return RetryOnPrimary(server);
         }
@@ -338,7 +339,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// Leaves the server, which has not begun the request. Changes to prepared statements that were expected from the
     /// request are undone, as after any error.
     /// </summary>
-    private RelayResult RetryUnstarted(ServerConnection server, string reason)
+    private RelayResult RetryUnstarted(ServerConnection server, CloseReason reason)
     {
         server.Replies.OnResponse(BackendCode.ErrorResponse);
         _serverSwitchCount++;
@@ -346,7 +347,7 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>Ends the lease. The request then waits for another server, as if it had just arrived.</summary>
-    private RelayResult RetryOnAnotherServer(string reason)
+    private RelayResult RetryOnAnotherServer(CloseReason reason)
     {
         Requeue();
         session.Counters.RequestRetries++;
@@ -364,7 +365,7 @@ internal sealed class RequestRetry(ClientSession session)
         if (isReusable)
             session.RollBackAndRelease();
         else
-            session.DiscardServer("standby did not complete a read");
+            session.DiscardServer(CloseReason.StandbyReadFailed);
         return RelayResult.NeedServer;
     }
 
@@ -414,7 +415,7 @@ internal sealed class RequestRetry(ClientSession session)
             if (canSwitchServer && ShouldSwitchServer(server))
             {
                 RepeatedRequest.ForgetPrepared(session, null, _requests.Current);
-                return RetryOnAnotherServer(server.CloseReason ?? "server closed the connection");
+                return RetryOnAnotherServer(server.CloseReason ?? CloseReason.ServerClosed);
             }
 
             switch (await TransactionReplay.RunAsync(session, server, _requests, _hash))
@@ -459,7 +460,7 @@ internal sealed class RequestRetry(ClientSession session)
         CountFailure(_reason);
         if (!await TransactionReplay.TrySetStatusAsync(server, _status))
         {
-            session.Lease.Fail("lost during a transaction retry", null);
+            session.Lease.Fail(CloseReason.LostDuringRetry, null);
             return RelayResult.SessionEnded;
         }
 

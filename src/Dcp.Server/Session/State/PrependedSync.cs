@@ -4,6 +4,7 @@ using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -147,13 +148,13 @@ internal sealed class PrependedSync
             if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
                 server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
             else if (!server.TrySkipPrependedResponse(code))
-                server.Abort("unexpected answer from server");
+                server.Abort(CloseReason.UnexpectedResponse);
 
             connection.Consume(length);
         }
 
         if (server.PendingPrependedResponses > 0 && connection.Input.Length > MaxReplyLength)
-            server.Abort("unexpected answer from server");
+            server.Abort(CloseReason.UnexpectedResponse);
 
         if (server.PendingPrependedResponses > 0 && connection.IsAlive)
             return RelayResult.NeedInput;
@@ -259,7 +260,7 @@ internal sealed class PrependedSync
         _session.Retry?.StopRecording();
         _session.PrependInput(request);
         _ = _session.Lease.TryCountLostServer();
-        _session.DiscardServer($"could not restore client settings: {error?.Message}");
+        _session.DiscardServer(CloseReason.SettingsRestoreFailed.WithDetail(error?.Message));
 
         // The cancel request was meant for the client's own request, which no server has begun.
         if (_isCanceled && error?.SqlState == SqlState.QueryCanceled)

@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -175,11 +176,11 @@ internal struct SequenceIsolation
 
         if (session.Lease.NeedsLivenessProbe && !server.Connection!.IsAlive)
         {
-            session.DiscardServer(error.Message);
+            session.DiscardServer(CloseReason.FromError(error));
             return RelayResult.NeedServer;
         }
 
-        session.Lease.Fail("could not discard sequence state", error);
+        session.Lease.Fail(CloseReason.SequenceResetFailed, error);
         return RelayResult.SessionEnded;
     }
 

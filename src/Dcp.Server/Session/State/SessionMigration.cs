@@ -1,5 +1,6 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -53,12 +54,12 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
         }
 
         if (!server.IsUsable)
-            return session.Lease.Fail("lost during session migration", result.Error);
+            return session.Lease.Fail(CloseReason.LostDuringMigration, result.Error);
         if (result.FirstValue is { Length: > 0 } state)
         {
             session.Migration = new SessionMigration(state, isRestricted);
             session.Counters.SessionsMigrated++;
-            session.DiscardServer($"{reason}: migrating the client's session");
+            session.DiscardServer(reason.WithDetail("migrating the client's session"));
             return true;
         }
 
@@ -100,8 +101,8 @@ internal sealed record SessionMigration(string State, bool IsRestricted)
 
         var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
         if (!isLost || !session.Lease.TryCountLostServer())
-            return session.Lease.Fail("could not restore a migrated session", error);
-        session.DiscardServer(error?.Message ?? ServerConnection.CrashedMessage);
+            return session.Lease.Fail(CloseReason.MigrationFailed, error);
+        session.DiscardServer(CloseReason.FromError(error));
         return true;
     }
 }

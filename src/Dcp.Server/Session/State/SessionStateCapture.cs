@@ -1,6 +1,7 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -274,7 +275,11 @@ internal static class SessionStateCapture
     private static bool HandleProbeFailure(ClientSession session, ServerConnection server, ErrorFields? error)
     {
         if (error is null || error.IsFatal || !server.IsUsable || session.Subscription is not null)
-            return session.Lease.Fail("session state unknown", error);
+            return session.Lease.Fail(
+                CloseReason.StateUnknown,
+                error,
+                error == NotificationRelay.ListenerSilentError ? CloseReason.ListenerSilent : null
+            );
 
         if (!server.Pool.Database.RejectsStateProbes)
             session.Host.Log.StateProbeFailed(server.LogName, error.Message);
@@ -454,7 +459,7 @@ internal static class SessionStateCapture
         var description = StateMessages.Describe(tracker.Pins);
         tracker.Pins = StateEffects.None;
         if (await ServerReset.RunAsync(server) is { } error)
-            return session.Lease.Fail("session state could not be dropped", error);
+            return session.Lease.Fail(CloseReason.StateDropFailed, error);
         tracker.UnrestorableSettings = [];
         session.OnStateDiscarded();
         BackendMessages.WriteNoticeResponse(

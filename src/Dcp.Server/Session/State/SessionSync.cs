@@ -1,6 +1,7 @@
 using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -78,14 +79,14 @@ internal static class SessionSync
         {
             error = await RestoreSqlPreparedAsync(session, server);
             if (error is not null)
-                return session.Lease.Fail("could not prepare a client's statements", error);
+                return session.Lease.Fail(CloseReason.PrepareFailed, error);
         }
 
         if (!AreChannelsSynced(session, server))
         {
             error = await ServerQuery.RunAsync(server, server.Channels.GetSyncSql(session.Channels));
             if (error is not null)
-                return session.Lease.Fail("could not listen on a client's channels", error);
+                return session.Lease.Fail(CloseReason.ListenFailed, error);
             server.OnListening(session.Channels);
         }
 
@@ -197,8 +198,8 @@ internal static class SessionSync
             return null;
         }
 
-        return TryAnotherServer(session, $"session could not be reset: {error.Message}", server.Connection!.IsAlive)
-            || session.Lease.Fail("session could not be reset", error);
+        return TryAnotherServer(session, CloseReason.ResetFailed.WithDetail(error.Message), server.Connection!.IsAlive)
+            || session.Lease.Fail(CloseReason.ResetFailed, error);
     }
 
     /// <summary>Handles a refused setting or a lost server, whose state is now uncertain.</summary>
@@ -209,14 +210,13 @@ internal static class SessionSync
         RestoreStep? failedStep
     )
     {
-        const string reason = "invalid server parameter";
         var lease = session.Lease;
         var canSwitchServer =
             server.Replies.Status == TransactionStatus.Idle && (lease.IsUnused || !session.RetainsServer);
         if (error?.SqlState == SqlState.QueryCanceled && canSwitchServer && !session.Waiter.IsInLogin)
         {
             // The cancel request was meant for the client's own request, which no server has begun.
-            lease.Discard(reason);
+            lease.Discard(CloseReason.InvalidParameter);
             session.RejectRequest();
             return true;
         }
@@ -233,13 +233,13 @@ internal static class SessionSync
         return (
                 canSwitchServer
                 && (isLost || isCausedByOtherClient)
-                && TryAnotherServer(session, error?.Message ?? ServerConnection.CrashedMessage, !isLost)
-            ) || lease.Fail(reason, error);
+                && TryAnotherServer(session, CloseReason.FromError(error), !isLost)
+            ) || lease.Fail(CloseReason.InvalidParameter, error);
     }
 
     /// <summary>Closes a server that has received nothing of the client's request. False after too many.</summary>
     /// <param name="isTainted">The server is alive, but earlier clients have made it useless for this one.</param>
-    internal static bool TryAnotherServer(ClientSession session, string reason, bool isTainted)
+    internal static bool TryAnotherServer(ClientSession session, CloseReason reason, bool isTainted)
     {
         if (!session.Lease.TryCountLostServer(isTainted))
             return false;

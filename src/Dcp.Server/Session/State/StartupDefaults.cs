@@ -1,6 +1,7 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -189,7 +190,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         if (lost.Count > 0)
             session.StateTracker?.PendingSettings?.MarkIncomplete();
         if (error is not null)
-            return session.Lease.Fail("could not restore startup parameters", error);
+            return session.Lease.Fail(CloseReason.StartupRestoreFailed, error);
 
         MarkRestored();
         return true;

@@ -19,10 +19,10 @@ internal sealed class DashboardHistory : IDisposable
     /// <summary>Normal reasons for the end of a client's connection.</summary>
     private static readonly HashSet<string> s_normalCloseReasons =
     [
-        "client close request",
-        "client unexpected eof",
-        "successful cancel request",
-        "takeover",
+        CloseReason.ClientRequest.Label,
+        CloseReason.ClientEof.Label,
+        CloseReason.CancelSucceeded.Label,
+        CloseReason.TakeoverCommand.Label,
     ];
 
     private readonly IPoolerControl _control;

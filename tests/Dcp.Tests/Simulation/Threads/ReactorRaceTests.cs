@@ -2,6 +2,7 @@ using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Simulation;
 using Dcp.Wire;
 
@@ -84,7 +85,7 @@ public sealed class ReactorRaceTests
             Turn(other);
         }
 
-        server.Pool.DrainTarget(server.TargetState!, "the host is down", abort: true);
+        server.Pool.DrainTarget(server.TargetState!, CloseReason.HostDown, abort: true);
         Turn(other);
         world.Run();
 
@@ -159,7 +160,7 @@ public sealed class ReactorRaceTests
         Assert.Equal("internal error", (await pendingQuery!)?.Message);
         Assert.False(server.IsUsable);
         Assert.Equal(1, world.Log.Count("a bug"));
-        server.Pool.Discard(server, "internal error");
+        server.Pool.Discard(server, CloseReason.InternalError);
         world.Run();
         Assert.Equal("answer", client.ReadResponse().Row);
     }

@@ -1,3 +1,4 @@
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Threads;
@@ -71,7 +72,11 @@ internal sealed class StressRun(int seed, TimeSpan length)
                     break;
                 case 7:
                     foreach (var pool in world.Pools.All)
-                        pool.DrainTarget(pool.Set.GetTargets(pool.Database).Members[0], "by chance", abort: true);
+                        pool.DrainTarget(
+                            pool.Set.GetTargets(pool.Database).Members[0],
+                            CloseReason.HostDown,
+                            abort: true
+                        );
                     break;
             }
         }
