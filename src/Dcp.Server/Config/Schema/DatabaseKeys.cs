@@ -219,6 +219,7 @@ internal static class DatabaseKeys
             (d, v) => d with { ApplicationName = v },
             "Startup parameter for server connections."
         ),
+        .. LibpqKeys.All,
         .. CheckKeys.For<DatabaseConfig>(
             database => database.Check,
             (database, check) => database with { Check = check }

@@ -143,7 +143,7 @@ internal static partial class ServerLogin
         Signal signal = new(server.Reactor);
         connection.Owner = signal;
         using Deadline deadline = new(signal, timeout);
-        using DatabaseLogin login = new(connection, credentials, server.Pool.Set.ScramKeys);
+        using DatabaseLogin login = new(connection, credentials, server.Pool.Set.ScramKeys, server.Pool.Database.Config.AuthPolicy);
         var hasResponse = false;
         WriteStartup(server);
         try
@@ -206,8 +206,8 @@ internal static partial class ServerLogin
     {
         var entry = pool.Database.Config;
         List<KeyValuePair<string, string>> parameters = [];
-        if (entry.Cluster is { } cluster)
-            parameters.Add(new("options", $"--{VirtualCluster.Option}={cluster}"));
+        if (entry.StartupOptions is { } options)
+            parameters.Add(new("options", options));
         if (entry.ClientEncoding is { } encoding)
             parameters.Add(new("client_encoding", encoding));
         if (entry.DateStyle is { } dateStyle)
