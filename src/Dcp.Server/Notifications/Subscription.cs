@@ -263,9 +263,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// </summary>
     private IEnumerable<SharedNotification> Merge(List<SharedNotification> before, ChannelSet oldChannels)
     {
-        List<SharedNotification> duplicates = _heldFromServer.FindAll(notification =>
-            oldChannels.Contains(notification.Channel)
-        );
+        var duplicates = _heldFromServer.FindAll(notification => oldChannels.Contains(notification.Channel));
         var common = Math.Min(duplicates.Count, before.Count);
         var areEqual = before
             .TakeLast(common)

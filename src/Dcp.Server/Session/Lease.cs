@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 

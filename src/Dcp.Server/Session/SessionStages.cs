@@ -1,5 +1,4 @@
 using Dcp.Server.Pools;
-using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 

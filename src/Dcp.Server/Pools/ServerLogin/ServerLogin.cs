@@ -143,7 +143,12 @@ internal static partial class ServerLogin
         Signal signal = new(server.Reactor);
         connection.Owner = signal;
         using Deadline deadline = new(signal, timeout);
-        using DatabaseLogin login = new(connection, credentials, server.Pool.Set.ScramKeys, server.Pool.Database.Config.AuthPolicy);
+        using DatabaseLogin login = new(
+            connection,
+            credentials,
+            server.Pool.Set.ScramKeys,
+            server.Pool.Database.Config.AuthPolicy
+        );
         var hasResponse = false;
         WriteStartup(server);
         try
