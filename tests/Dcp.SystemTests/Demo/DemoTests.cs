@@ -40,10 +40,15 @@ public sealed class DemoTests
         var (exitCode, error) = await demo.WaitForExitAsync();
 
         Assert.True(exitCode == 0, $"exit code {exitCode}: {error}\n{demo.Output}");
+
+        // The other tests may or may not keep the machine busy.
+        Assert.Matches(
+            "\n(One round cannot show a statistically significant difference|Inconclusive: the machine was busy)",
+            demo.Output
+        );
         foreach (
             var expected in new[]
             {
-                "\nOne round cannot show a statistically significant difference",
                 "\nBy number of clients\n",
                 "\nLatency at a fixed rate",
                 "\nPooling overhead",
