@@ -11,6 +11,10 @@ namespace Dcp.SystemTests.Docs;
 /// </summary>
 public sealed class SampleRunTests
 {
+    /// <summary>More clients than max_client_conn's default, which the README's file must raise.</summary>
+    private const string ManyClients =
+        "PGPASSWORD=secret pgbench -n -c 120 -t 1 -f <(echo 'select 1') -h 127.0.0.1 -p 6432 -U app app";
+
     [Fact]
     public async Task Every_sample_that_one_machine_can_run_works_as_printed()
     {
@@ -55,7 +59,7 @@ public sealed class SampleRunTests
             foreach (var sample in samples)
                 script.AppendLine($"place={sample.Location}").AppendLine(GetCommands(sample));
             if (name == "README.md")
-                script.AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini");
+                script.AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini").AppendLine(ManyClients);
         }
 
         return script.ToString();

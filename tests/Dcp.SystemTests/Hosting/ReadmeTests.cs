@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.SystemTests.Support;
+using Dcp.Tests.Conventions;
 
 namespace Dcp.SystemTests.Hosting;
 
@@ -53,8 +54,10 @@ public sealed class ReadmeTests(PostgresFixture postgres)
         );
         return
         [
-            .. text.Split("```sh\n")[1..]
-                .Select(part => part[..part.IndexOf("```", StringComparison.Ordinal)])
+            .. Sample
+                .Parse("README.md", text)
+                .Where(sample => sample is { Language: "sh", SkipReason: null })
+                .Select(sample => sample.Text)
                 .Select(block =>
                     block
                         .Replace("5432", postgres.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
