@@ -32,6 +32,8 @@ internal sealed class MemoryConnection(
 
     public override int? PeerProcessId => address.ProcessId;
 
+    internal bool MaySplitInput { get; init; } = true;
+
     public MemoryReactor? HomeReactor => _homeReactor;
 
     private bool HasWork =>
@@ -145,7 +147,7 @@ internal sealed class MemoryConnection(
         }
 
         var filled = block.WrittenSpan;
-        var accepted = output.Write(filled[..choices.NextChunkSize(filled.Length)]);
+        var accepted = output.Write(filled[..choices.NextSendSize(filled.Length)]);
         if (accepted == 0 && filled.Length > 0)
             return;
         _sending = null;
@@ -166,7 +168,7 @@ internal sealed class MemoryConnection(
         var bytes = input.Peek();
         if (bytes.Length > 0)
         {
-            var length = choices.NextChunkSize(bytes.Length);
+            var length = choices.NextReceiveSize(bytes.Length, MaySplitInput);
             choices.RecordEvent(id, length);
             fixed (byte* data = bytes)
                 OnReceived(data, length);

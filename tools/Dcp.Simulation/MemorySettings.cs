@@ -13,6 +13,15 @@ public sealed record MemorySettings
     /// </summary>
     public int? Seed { get; init; }
 
+    /// <summary>
+    /// Without <see cref="Seed"/>: everything runs in order, but received data is split at random places. Null for no
+    /// splitting.
+    /// </summary>
+    public int? SplitSeed { get; init; }
+
+    /// <summary>False: <see cref="SplitSeed"/> does not apply to the input of accepted connections.</summary>
+    public bool SplitsRequests { get; init; } = true;
+
     /// <summary>Capacity of one direction of a connection in bytes, like the kernel's buffers.</summary>
     public int PipeCapacity { get; init; } = 16 * 1024;
 

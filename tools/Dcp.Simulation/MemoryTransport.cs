@@ -26,7 +26,7 @@ public sealed class MemoryTransport : Transport
     {
         _settings = settings ?? MemorySettings.Default;
         _clock = _settings.Clock is null ? new MemoryClock() : null;
-        Choices = new MemoryChoices(_settings.Seed);
+        Choices = new MemoryChoices(_settings.Seed, _settings.SplitSeed);
         _reactors = [.. Enumerable.Range(0, _settings.Reactors).Select(CreateReactor)];
         TestReactor = CreateReactor(_settings.Reactors);
         _all = [.. _reactors, TestReactor];
@@ -208,7 +208,10 @@ public sealed class MemoryTransport : Transport
             outbound,
             inbound,
             new MemoryAddress(listener.LocalEndPoint, local, credentials?.UserId, credentials?.ProcessId)
-        );
+        )
+        {
+            MaySplitInput = _settings.SplitsRequests,
+        };
         MemoryConnection.Pair(client, server);
         server.Reactor.Post(() =>
         {

@@ -103,6 +103,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
+    [WholeRequests("The test is about bytes that arrive together.")]
     public async Task Bytes_that_come_with_the_request_for_tls_are_rejected()
     {
         await using var world = World.Start();
@@ -144,6 +145,7 @@ public sealed class BadInputTests
     [InlineData("scram-sha-256")]
     [InlineData("md5")]
     [InlineData("plain")]
+    [WholeRequests("dcp closes the connection before the rest of a split packet has arrived.")]
     public async Task A_second_startup_packet_in_place_of_a_password_is_rejected_at_once(string method)
     {
         await using var world = World.Start($"auth_type = {method}");

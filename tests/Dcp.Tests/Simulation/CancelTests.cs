@@ -28,6 +28,7 @@ public sealed class CancelTests
 
     /// <summary>They come over two connections, and the second may be read first.</summary>
     [Fact]
+    [WholeRequests("The whole query must arrive before the cancel request is handled.")]
     public async Task A_cancel_request_that_overtakes_its_query_ends_it()
     {
         await using var world = World.Start();

@@ -35,6 +35,7 @@ public sealed class ClientDisconnectTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [WholeMessages("A response that arrives in pieces may cause a second cancel request.")]
     public async Task The_query_of_a_client_that_vanished_is_canceled_if_cancel_abandoned_is_set(int cancels)
     {
         await using var world = World.Start(
@@ -132,6 +133,7 @@ public sealed class ClientDisconnectTests
         await using var world = World.Start("default_pool_size = 1");
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
         one.SendQuery("sleep 100");
+        world.Run();
         two.SendQuery("echo two");
         world.Run();
         three.SendQuery("echo three");

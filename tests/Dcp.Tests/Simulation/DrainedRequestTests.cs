@@ -7,6 +7,7 @@ namespace Dcp.Tests.Simulation;
 /// A request that a draining node of CockroachDB has not begun runs on another node (retry_drained). No other request
 /// does.
 /// </summary>
+[WholeRequests("Only a request that has arrived whole is retried.")]
 public sealed class DrainedRequestTests
 {
     private static readonly ErrorFields s_shutdownError = ErrorFields.Error(
@@ -109,6 +110,7 @@ public sealed class DrainedRequestTests
     /// anything for the client.
     /// </summary>
     [Fact]
+    [WholeMessages("The shutdown error must arrive before the request is sent.")]
     public async Task A_server_that_is_lost_while_it_is_prepared_does_not_affect_the_client()
     {
         await using NodePair nodes = new("inter=60s retry_drained=0");

@@ -60,6 +60,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    [WholeMessages("The logins must finish in the order in which they began.")]
     public async Task Without_checks_a_login_detects_the_demoted_primary()
     {
         await using var world = Start("host=10.0.0.1,10.0.0.2 target_session_attrs=read-write", out var other);

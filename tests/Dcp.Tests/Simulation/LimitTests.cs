@@ -117,6 +117,7 @@ public sealed class LimitTests
     }
 
     [Fact]
+    [WholeRequests("The requests of different clients must arrive in order.")]
     public async Task The_reserve_is_used_after_a_long_wait_and_closed_afterwards()
     {
         await using var world = World.Start("default_pool_size = 1\nreserve_pool_size = 1\nreserve_pool_timeout = 3");

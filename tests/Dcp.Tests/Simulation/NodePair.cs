@@ -67,17 +67,19 @@ internal sealed class NodePair : IAsyncDisposable
     public ValueTask DisposeAsync() => World.DisposeAsync();
 
     private void Serve(int index, string address) =>
-        MemoryPeer.Listen(World.Network, new IPEndPoint(IPAddress.Parse(address), 8080), peer => peer.Activity =
-                server =>
-                {
-                    if (server.Available == 0)
-                        return;
-                    Assert.StartsWith(
-                        "GET /health?ready=1 ",
-                        Encoding.ASCII.GetString(server.ReadBuffered(server.Available)),
-                        StringComparison.Ordinal
-                    );
-                    server.Write(Encoding.ASCII.GetBytes(HealthResponses[index]));
-                    server.Shutdown();
-                });
+        MemoryPeer.Listen(World.Network, new IPEndPoint(IPAddress.Parse(address), 8080), peer =>
+        {
+            var request = "";
+            peer.Activity = server =>
+            {
+                if (server.Available == 0)
+                    return;
+                request += Encoding.ASCII.GetString(server.ReadBuffered(server.Available));
+                if (!request.EndsWith("\r\n\r\n", StringComparison.Ordinal))
+                    return;
+                Assert.StartsWith("GET /health?ready=1 ", request, StringComparison.Ordinal);
+                server.Write(Encoding.ASCII.GetBytes(HealthResponses[index]));
+                server.Shutdown();
+            };
+        });
 }

@@ -42,6 +42,7 @@ public sealed class PoolModeTests
     }
 
     [Fact]
+    [WholeRequests("The requests of different clients must arrive in order.")]
     public async Task An_extended_transaction_without_sync_keeps_its_server()
     {
         await using var world = World.Start("default_pool_size = 1");

@@ -126,6 +126,7 @@ public sealed class ProxiedClientTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("accept_proxy_from = 10.0.0.10, 192.0.2.0/24, 2001:db8::/32")]
+    [WholeRequests("dcp closes the connection before the rest of a split packet has arrived.")]
     public async Task A_header_from_elsewhere_is_rejected_with_its_address_in_the_log(string settings)
     {
         await using var world = World.Start(settings);

@@ -9,6 +9,7 @@ public sealed class QueueTests
     [InlineData(1, 3)]
     [InlineData(3, 3)]
     [InlineData(3, 10)]
+    [WholeMessages("Servers that finish at the same time must do so in order.")]
     public async Task Many_clients_are_served_first_come_first_served_by_few_servers(int reactors, int servers)
     {
         await using var world = World.Start(

@@ -38,6 +38,7 @@ public sealed class ReadRoutingTests
     [InlineData("begin", "set transaction read only", "BEGIN")]
     [InlineData("begin isolation level repeatable read", "SET TRANSACTION READ ONLY", "REPEATABLE READ")]
     [InlineData("begin", "set transaction isolation level read committed, read only", "BEGIN")]
+    [WholeRequests("Only a request that has arrived whole goes to a standby.")]
     public async Task A_transaction_may_be_declared_read_only_by_its_first_statement(
         string begin,
         string declaration,
@@ -168,6 +169,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
+    [WholeRequests("Only a request that has arrived whole goes to a standby.")]
     public async Task A_client_reads_from_the_primary_until_a_standby_has_what_it_wrote()
     {
         await using var world = Start("statement", out var standby);
@@ -340,6 +342,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
+    [WholeRequests("The requests of different clients must arrive in order.")]
     public async Task While_every_standby_is_too_far_behind_only_some_reads_run_on_the_primary_at_a_time()
     {
         await using var world = Start("declared reads_on_primary=1", out var standby);

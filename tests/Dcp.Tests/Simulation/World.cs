@@ -12,7 +12,8 @@ namespace Dcp.Tests.Simulation;
 
 /// <summary>
 /// A whole pooler, its database and its clients in one process, without sockets, threads or waiting: everything happens
-/// when the test says <see cref="Run"/> or <see cref="Advance"/>. Time stands still otherwise.
+/// when the test says <see cref="Run"/> or <see cref="Advance"/>. Time stands still otherwise. Messages
+/// arrive in random pieces: see <see cref="Splitting"/>.
 /// </summary>
 internal sealed class World : IAsyncDisposable
 {
@@ -32,6 +33,8 @@ internal sealed class World : IAsyncDisposable
             {
                 Reactors = options.Reactors,
                 Seed = options.Seed,
+                SplitSeed = Splitting.GetSeed(),
+                SplitsRequests = Splitting.SplitsRequests(),
                 PipeCapacity = options.PipeCapacity,
                 Clock = options.HasThreads ? TimeProvider.System : null,
             }

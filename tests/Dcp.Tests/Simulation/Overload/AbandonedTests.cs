@@ -1,5 +1,6 @@
 using System.Buffers;
 using CsCheck;
+using Dcp.SystemTests.Support;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Overload;
@@ -69,7 +70,7 @@ public sealed class AbandonedTests
                     Assert.Equal(1, world.Database.PeakSessions);
                     world.AssertClean();
                 },
-                iter: 300,
+                iter: Effort.Scale(300),
                 threads: 1
             );
 
@@ -154,6 +155,7 @@ public sealed class AbandonedTests
     [InlineData("cancel_abandoned=1", "sleep 20000", 1)]
     [InlineData("pool_mode=session", "begin; sleep 20000", 0)]
     [InlineData("transaction_state=ignore", "begin; sleep 20000", 0)]
+    [WholeMessages("A response that arrives in pieces may cause a second cancel request.")]
     public async Task A_waiting_client_gets_the_slot_of_an_abandoned_statement(string entry, string sql, int cancels)
     {
         await using var world = StartWithLastingStatements(entry);

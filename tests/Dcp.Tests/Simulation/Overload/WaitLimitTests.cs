@@ -14,9 +14,11 @@ public sealed class WaitLimitTests
         await using var world = World.Start($"default_pool_size = 1\nquery_wait_timeout = {limit}");
         var (holder, client) = (world.Login(), world.Login());
         holder.SendQuery("sleep 10");
+        world.Run();
         client.SendQuery("echo short wait");
         world.AdvanceSeconds(0.02);
         holder.SendQuery("begin");
+        world.Run();
         client.SendQuery("echo never");
         world.AdvanceSeconds(limit - 0.001);
         Assert.Null(client.Fatal);
