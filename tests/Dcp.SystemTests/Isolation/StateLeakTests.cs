@@ -58,7 +58,7 @@ public sealed class StateLeakTests(IsolationFixture fixtures)
     [MemberData(nameof(Vectors))]
     public Task Session_state_reaches_no_other_client(string vector) =>
         s_only is null
-            ? RunAsync(vector, 0, LeakVector.All.Single(one => one.Name == vector).Cases)
+            ? RunAsync(vector, 0, Effort.Scale(LeakVector.All.Single(one => one.Name == vector).Cases))
             : RunAsync(vector, int.Parse(s_only[1], CultureInfo.InvariantCulture), 1);
 
     [Theory]

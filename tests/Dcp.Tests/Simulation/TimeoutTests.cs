@@ -1,3 +1,4 @@
+using Dcp.SystemTests.Support;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation;
@@ -203,7 +204,7 @@ public sealed class TimeoutTests
         var silent = world.Connect();
         one.Execute("begin");
         two.SendQuery("echo two");
-        world.AdvanceSeconds(100_000);
+        world.AdvanceSeconds(Effort.Scale(100_000));
 
         Assert.False(silent.IsClosed);
         Assert.Equal("COMMIT", one.Execute("commit").Tag);

@@ -1,4 +1,5 @@
 using CsCheck;
+using Dcp.SystemTests.Support;
 
 namespace Dcp.Tests.Simulation.Overload;
 
@@ -94,7 +95,7 @@ public sealed class OrderTests
                     Assert.Equal(Size, world.Database.LoginCount);
                     End(world, impatient, patient);
                 },
-                iter: 8,
+                iter: Effort.Scale(8),
                 threads: 1
             );
 

@@ -1,4 +1,5 @@
 using CsCheck;
+using Dcp.SystemTests.Support;
 
 namespace Dcp.Tests.Simulation.Overload;
 
@@ -19,7 +20,7 @@ public sealed class SharedLimitFairnessTests
 
     [Fact]
     public Task Every_pool_gets_its_turn_under_any_limits_with_few_reconnects() =>
-        Gen.Int[0, 999_999].Seeded().SampleAsync(RunScenarioAsync, iter: 60, threads: 1);
+        Gen.Int[0, 999_999].Seeded().SampleAsync(RunScenarioAsync, iter: Effort.Scale(60), threads: 1);
 
     [Fact]
     public async Task Min_pool_size_does_not_take_back_a_slot_that_was_freed_for_a_client()
