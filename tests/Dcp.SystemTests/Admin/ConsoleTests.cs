@@ -14,7 +14,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", 3))
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 3)).WithoutBackgroundWork()
         );
         await using (var connection = await pooler.ConnectAsync(database))
         {
@@ -97,9 +97,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         await using (var direct = await postgres.ConnectAsync())
         {
             // The database counts a connection until its process has ended, which is after it was closed.
-            for (var i = 0; i < 600 && await direct.ScalarAsync(count) != "0"; i++)
-                await Task.Delay(50, TestContext.Current.CancellationToken);
-            Assert.Equal("0", await direct.ScalarAsync(count));
+            await Eventually.EqualAsync("0", () => direct.ScalarAsync(count), seconds: 30);
         }
 
         var waiting = connection.ScalarAsync("select 2");

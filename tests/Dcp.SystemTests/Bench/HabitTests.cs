@@ -111,15 +111,9 @@ public sealed class HabitTests(PostgresFixture postgres)
 
     private PoolerConfig CreateSingleServerConfig(CountingRelay relay, string database)
     {
-        var config = PoolerConfig.For(
-            postgres.Server,
-            ("default_pool_size", 1),
-            (PoolerConfig.AuditDelay, 3600),
-            ("server_tls_sslmode", "disable")
-        );
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("server_tls_sslmode", "disable"));
 
-        // A server that was idle is asked for a sign of life, whose answer would look like the end of a round trip.
-        config.Databases[database] = $"host=127.0.0.1 port={relay.Port} retry_drained=0";
-        return config;
+        config.Databases[database] = $"host=127.0.0.1 port={relay.Port}";
+        return config.WithoutBackgroundWork();
     }
 }

@@ -23,7 +23,7 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
 
         var check = CheckAsync(cluster, database, "--drain", "15");
-        await Progress.WaitUntilAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.Selects > 200);
+        await Eventually.TrueAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.Selects > 200);
         await cluster.Nodes[0].StopAsync();
         cluster.Nodes[0].Start();
         var output = await check;

@@ -109,13 +109,12 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         Assert.Equal(5000, FakeCancelKey.GetNodeId(FakeCancelKey.Create(5000)));
 
         var sleep = connection.ScalarAsync("select pg_sleep(60)");
-        while (
-            !cluster
+        await Eventually.TrueAsync(() =>
+            cluster
                 .Nodes[1]
                 .FormatMetrics()
                 .Contains("sql_statements_active{node_id=\"2\"} 1", StringComparison.Ordinal)
-        )
-            await Task.Delay(10, TestContext.Current.CancellationToken);
+        );
         await CancelUntilDoneAsync(cluster, key, sleep);
 
         Assert.Equal("57014", (await Assert.ThrowsAsync<PostgresException>(() => sleep)).SqlState);
@@ -150,8 +149,7 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         var rejected = await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync(cluster, 1));
         Assert.Equal("57P01", rejected.SqlState);
         await WaitAsync(node, FakeNodePhase.Closing);
-        while (node.Connections > 1)
-            await Task.Delay(10, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => node.Connections <= 1);
         Assert.Equal(
             "57P01",
             (await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"))).SqlState
@@ -269,22 +267,18 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         return await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
     }
 
-    private static async Task WaitAsync(FakeNode node, FakeNodePhase phase)
-    {
-        while (node.Phase < phase)
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-    }
+    private static Task WaitAsync(FakeNode node, FakeNodePhase phase) =>
+        Eventually.TrueAsync(() => node.Phase >= phase);
 
     /// <summary>
     /// To the first node, for a connection of another: a cancel may come before its query does, so it is sent until it
     /// has worked.
     /// </summary>
-    private static async Task CancelUntilDoneAsync(FakeCluster cluster, ulong key, Task query)
-    {
-        while (!query.IsCompleted)
+    private static Task CancelUntilDoneAsync(FakeCluster cluster, ulong key, Task query) =>
+        Eventually.TrueAsync(async () =>
         {
-            await cluster.CancelAsync(cluster.Nodes[0], key);
-            await Task.WhenAny(query, Task.Delay(50, TestContext.Current.CancellationToken));
-        }
-    }
+            if (!query.IsCompleted)
+                await cluster.CancelAsync(cluster.Nodes[0], key);
+            return query.IsCompleted;
+        });
 }

@@ -50,6 +50,9 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
     private static async Task WaitForFollowerReadAsync(NpgsqlConnection client)
     {
         for (var pause = 3100; await client.ScalarAsync(IsFollowerReadSql) != "on"; pause += 200)
-            await Task.Delay(pause, TestContext.Current.CancellationToken);
+        {
+            Assert.True(pause < 6000, "The client still reads current data.");
+            await Delay.ElapseAsync(pause);
+        }
     }
 }

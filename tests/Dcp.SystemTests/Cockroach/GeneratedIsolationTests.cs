@@ -55,7 +55,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         );
         foreach (var vector in vectors.Select(name => LeakVector.All.Single(vector => vector.Name == name)))
         {
-            for (var number = 0; number < Cases; number++)
+            for (var number = 0; number < Effort.Scale(Cases); number++)
             {
                 await using TwinClient actor = new(
                     await RawClient.LogInAsync(pooler.Port, "app", Users.Trust),
@@ -71,7 +71,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
         }
 
         Assert.True(differences.Count == 0, $"{differences.Count} differ:\n{string.Join('\n', differences.Take(5))}");
-        Assert.DoesNotContain("could not read", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("could not read", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     /// <summary>Returns the first difference; empty if there is none.</summary>
@@ -98,8 +98,7 @@ public sealed class GeneratedIsolationTests(PostgresFixture postgres)
 
         // A client with a cursor, or with a setting whose name dcp cannot read, keeps the only server.
         var concurrentObservation = observer.QueryAsync(s_observeSql);
-        while (!concurrentObservation.IsCompleted && !await IsolationFixture.IsPinnedAsync(console))
-            await Task.WhenAny(concurrentObservation, Task.Delay(5, TestContext.Current.CancellationToken));
+        await Eventually.DoneOrAsync(concurrentObservation, () => IsolationFixture.IsPinnedAsync(console));
 
         var actorDifference = await actor.SendToBothAsync(Request.Query(s_observeSql));
         await actor.Pooled.TerminateAsync();

@@ -23,12 +23,12 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
             $"{entry} node_list=cluster node_list_inter=500ms check_user={Users.Trust}"
         );
         await using var load = await NodeLoad.StartAsync(pooler, 12, database);
-        await Progress.WaitUntilAsync(() => cluster.Nodes.All(node => node.Connections >= 5));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 5));
 
         var joined = cluster.AddNode();
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
         await pooler.WaitForLogAsync($"{database}/{joined.Address}:{cluster.Port} has joined the cluster's node list");
-        await Progress.WaitUntilAsync(() => cluster.Nodes.All(node => node.Connections >= 4));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 4));
 
         await joined.StopAsync();
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
@@ -69,14 +69,14 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, options);
         await using var pooler = await StartAsync("app", $"{cluster.Entry} locality=region=us,zone=c");
         await using var load = await NodeLoad.StartAsync(pooler, 12, "app");
-        await Progress.WaitUntilAsync(() =>
+        await Eventually.TrueAsync(() =>
             cluster.Nodes[2].Connections == 12 && cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 0
         );
 
         await cluster.Nodes[2].StopAsync();
-        await Progress.WaitUntilAsync(() => cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 12);
+        await Eventually.TrueAsync(() => cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 12);
         cluster.Nodes[2].Start();
-        await Progress.WaitUntilAsync(() =>
+        await Eventually.TrueAsync(() =>
             cluster.Nodes[2].Connections == 12 && cluster.Nodes[0].Connections + cluster.Nodes[1].Connections == 0
         );
         await load.StopAsync();

@@ -31,11 +31,10 @@ internal sealed class NodeLoad : IAsyncDisposable
     }
 
     /// <summary>Waits until so many further transactions are done.</summary>
-    internal async Task WaitForTransactionsAsync(long transactions)
+    internal Task WaitForTransactionsAsync(long transactions)
     {
         var until = CompletedCount + transactions;
-        while (CompletedCount < until && !TestContext.Current.CancellationToken.IsCancellationRequested)
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        return Eventually.TrueAsync(() => CompletedCount >= until, () => $"{CompletedCount} of {until}", seconds: 300);
     }
 
     internal async Task StopAsync()

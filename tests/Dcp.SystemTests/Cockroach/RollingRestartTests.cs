@@ -46,7 +46,7 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
             Assert.Equal(0, node.Connections);
             node.Start();
             await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
-            await Progress.WaitUntilAsync(() => node.Connections >= 3);
+            await Eventually.TrueAsync(() => node.Connections >= 3);
         }
 
         await load.StopAsync();
@@ -101,7 +101,7 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, s_options);
         await using var pooler = await StartAsync(cluster);
         await using var load = await NodeLoad.StartAsync(pooler, 24);
-        await Progress.WaitUntilAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
         var held = cluster.Nodes[1].Connections;
         cluster.Nodes[1].Kill();
         await pooler.WaitForLogAsync($"server app/{cluster.Nodes[1].Address} is DOWN");
@@ -110,7 +110,7 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
         Assert.All(load.Errors, error => Assert.Equal("08006", error.State));
 
         cluster.Nodes[1].Start();
-        await Progress.WaitUntilAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 3));
         await load.StopAsync();
         Assert.InRange(load.Errors.Count, 0, held);
     }

@@ -107,8 +107,7 @@ public sealed class SessionTests(PostgresFixture postgres)
         await connection.ExecuteAsync("set search_path = pg_catalog");
         await connection.ExecuteAsync("set app.tenant = 'blue'");
         await connection.ExecuteAsync("set default_transaction_quality_of_service = background");
-        while (cluster.Nodes.Any(node => node.Connections == 0))
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections > 0));
         HashSet<string?> servers = [];
         for (var i = 0; i < 6 || (i < 600 && servers.Count < 3); i++)
         {
@@ -192,9 +191,9 @@ public sealed class SessionTests(PostgresFixture postgres)
             await connection.ExecuteAsync("set statement_timeout = '77s'");
         }
 
-        Assert.DoesNotContain("reset query failed", pooler.Log, StringComparison.Ordinal);
         await pooler.WaitForLogAsync("app appears to be CockroachDB");
         Assert.Equal(1, cluster.Nodes[0].Metrics.NewConnections);
+        Assert.DoesNotContain("reset query failed", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -252,21 +251,21 @@ public sealed class SessionTests(PostgresFixture postgres)
 
     private static async Task<FakeNode> FindConnectedNodeAsync(FakeCluster cluster)
     {
-        await Progress.WaitUntilAsync(() => cluster.Nodes.Any(node => node.Connections > 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.Any(node => node.Connections > 0));
         return cluster.Nodes.First(node => node.Connections > 0);
     }
 
     private static async Task<FakeNode> FindActiveNodeAsync(FakeCluster cluster)
     {
-        while (true)
-        {
-            foreach (var node in cluster.Nodes)
-            {
-                if (node.Sessions.Any(session => session.IsActive && session.IsInTransaction))
-                    return node;
-            }
-
-            await Task.Delay(10, TestContext.Current.CancellationToken);
-        }
+        FakeNode? active = null;
+        await Eventually.TrueAsync(() =>
+            (
+                active = cluster.Nodes.FirstOrDefault(node =>
+                    node.Sessions.Any(session => session.IsActive && session.IsInTransaction)
+                )
+            )
+                is not null
+        );
+        return active!;
     }
 }

@@ -49,7 +49,7 @@ public sealed class StateTests(PostgresFixture postgres)
 
         Assert.Equal(["fresh"], await one.QueryAsync("select fresh()"));
         Assert.Equal([""], await two.QueryAsync(Tenant));
-        Assert.DoesNotContain("could not read", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("could not read", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class StateTests(PostgresFixture postgres)
             Assert.Equal(server, await one.QueryAsync("select pg_backend_pid()"));
         }
 
-        Assert.DoesNotContain("rejected", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("rejected", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -40,16 +40,7 @@ public sealed class BackgroundSignalTests(PostgresFixture postgres)
     /// </summary>
     private static async Task<int> ChildAsync(string path)
     {
-        for (
-            var i = 0;
-            i < 1200
-                && !(
-                    File.Exists(path)
-                    && (await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken)).EndsWith('\n')
-                );
-            i++
-        )
-            await Task.Delay(50, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => File.Exists(path) && File.ReadAllText(path).EndsWith('\n'));
         return int.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken), null);
     }
 }

@@ -51,7 +51,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
 
         await pooler.WaitForLogAsync($"0.0.0.0:{web} (web)");
         Assert.Contains($"listening on 0.0.0.0:{pooler.Port}", pooler.Log, StringComparison.Ordinal);
-        Assert.DoesNotContain("[::]", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("[::]", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -60,8 +60,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         {
             File.Delete(file);
             await pooler.WaitForLogAsync($"{file} was deleted");
-            while (!File.Exists(file))
-                await Task.Delay(20, TestContext.Current.CancellationToken);
+            await Eventually.TrueAsync(() => File.Exists(file));
         }
 
         Assert.Equal("1", await QueryAsync(pooler));
@@ -73,8 +72,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         // The next process gets a socket that the file leads to, although the one before has made it.
         var before = pooler.Log.Split("process up").Length;
         Signals.Send(FindChild(pooler.Pid), Signals.Kill);
-        while (pooler.Log.Split("process up").Length == before)
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        await Eventually.TrueAsync(() => pooler.Log.Split("process up").Length > before, () => pooler.Log);
         Assert.Equal("1", await QueryAsync(pooler));
     }
 

@@ -15,13 +15,15 @@ public sealed class ReloadScriptTests(PostgresFixture postgres)
         var failed = await ReloadAsync(pooler, file);
         Assert.NotEqual(0, failed.ExitCode);
         Assert.Contains("error: invalid value \"transactoin\" for pool_mode", failed.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("RELOAD", pooler.Log, StringComparison.Ordinal);
 
         await pooler.RewriteAsync(PoolerConfig.For(postgres.Server, ("pool_mode", "statement")));
         (await ReloadAsync(pooler, file)).EnsureSuccess();
         await pooler.WaitForConsoleAsync("SHOW CONFIG", text =>
             text.Contains("pool_mode|statement", StringComparison.Ordinal)
         );
+
+        // The reload that failed sent no signal.
+        Assert.Equal(1, (await pooler.StopAndReadLogAsync()).AsSpan().Count("got SIGHUP"));
     }
 
     private static async Task<ToolResult> ReloadAsync(PoolerProcess pooler, string file)

@@ -168,8 +168,7 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
             await SendToBothAsync(actor, Request.Query("rollback"));
         _trace.Add("(it stayed)");
         _pendingObservation ??= ObserveAsync(observer, user);
-        while (!_pendingObservation.IsCompleted && !await fixture.IsPinnedAsync())
-            await Task.WhenAny(_pendingObservation, Task.Delay(5, TestContext.Current.CancellationToken));
+        await Eventually.DoneOrAsync(_pendingObservation, fixture.IsPinnedAsync);
         if (_pendingObservation.IsCompleted)
             await _pendingObservation;
 

@@ -17,6 +17,7 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     private string _pooled = "";
     private string _direct = "";
     private PoolerProcess? _pooler;
+    private SplittingRelay? _relay;
     private RawClient? _console;
     private IsolationFixture? _plainFixture;
     private int _findings;
@@ -58,21 +59,28 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         if (ConnectionPath.IsDirect)
             return;
 
-        _pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(
-                postgres.Server,
-                ("pool_mode", ConnectionPath.PoolMode),
-                ("default_pool_size", ConnectionPath.PoolSize(1)),
-                ("query_wait_timeout", 20),
-                (PoolerConfig.AuditDelay, 0),
-                ("ignore_startup_parameters", "")
-            )
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("pool_mode", ConnectionPath.PoolMode),
+            ("default_pool_size", ConnectionPath.PoolSize(1)),
+            ("query_wait_timeout", 20),
+            (PoolerConfig.AuditDelay, 0),
+            ("ignore_startup_parameters", "")
         );
+        // Only one of the two fixtures splits responses, so that both kinds of arrival are covered.
+        if (!_isPlain)
+        {
+            _relay ??= new SplittingRelay(postgres.Port);
+            config.Databases["*"] = $"host=127.0.0.1 port={_relay.Port}";
+        }
+
+        _pooler = await DcpProcess.StartAsync(config);
         _console = await RawClient.LogInAsync(_pooler.Port, "pgbouncer", Users.Admin);
     }
 
     public async ValueTask DisposeAsync()
     {
+        await using var relay = _relay;
         await using var plainFixture = _plainFixture;
         foreach (var twins in _longLivedClients.Values.SelectMany(all => all))
             await twins.DisposeAsync();
@@ -104,18 +112,17 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         if (_console is null)
             return;
         using var client = await ConnectNewClientAsync(Users.Trust);
-        for (var tries = 0; ; tries++)
-        {
-            var before = await _console.QueryAsync("SHOW STATE_CAUSES");
-            // The second query waits for the probe after the first one.
-            await client.QueryAsync("select id as probe from orders");
-            await client.QueryAsync("select id as probe from orders");
-            var after = await _console.QueryAsync("SHOW STATE_CAUSES");
-            if (!after.Except(before).Any(line => line.Contains("probe", StringComparison.Ordinal)))
-                return;
-            Assert.True(tries < 600, $"The pooler doubts a plain query:\n{string.Join('\n', after)}");
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
+        await Eventually.MatchAsync(
+            async () =>
+            {
+                var before = await _console.QueryAsync("SHOW STATE_CAUSES");
+                // The second query waits for the probe after the first one.
+                await client.QueryAsync("select id as probe from orders");
+                await client.QueryAsync("select id as probe from orders");
+                return (await _console.QueryAsync("SHOW STATE_CAUSES")).Except(before);
+            },
+            causes => !causes.Any(line => line.Contains("probe", StringComparison.Ordinal))
+        );
     }
 
     /// <summary>The audit's findings since the last call. It resets what it finds, so no client may see that.</summary>

@@ -187,14 +187,8 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
             await admin.ExecuteAsync(Schema);
 
         // A server that was idle gets an intercepted request, which the other isolation tests cover.
-        var config = PoolerConfig.For(
-            postgres.Server,
-            ("default_pool_size", 1),
-            (PoolerConfig.AuditDelay, 3600),
-            ("ignore_startup_parameters", "")
-        );
-        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port} retry_drained=0";
-        return new TestPooler(await DcpProcess.StartAsync(config), database);
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("ignore_startup_parameters", ""));
+        return new TestPooler(await DcpProcess.StartAsync(config.WithoutBackgroundWork()), database);
     }
 
     private sealed record TestPooler(PoolerProcess Pooler, string Database) : IAsyncDisposable

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Dcp.SystemTests.Support;
 using Dcp.Wire;
 
 namespace Dcp.SystemTests.Isolation;
@@ -69,15 +70,7 @@ internal sealed class RawClient : IDisposable
 
     public Task<List<string>> QueryAsync(string sql) => QueryAsync(Request.Query(sql));
 
-    public async Task SendAsync(Request request)
-    {
-        var sent = 0;
-        foreach (var cut in request.SplitPoints.Order().Append(request.Bytes.Length))
-        {
-            await SendAsync(request.Bytes.AsMemory(sent..cut));
-            sent = cut;
-        }
-    }
+    public Task SendAsync(Request request) => SendAsync(request.Bytes, request.SplitPoints);
 
     /// <summary>
     /// Rows, tags and errors up to so many ReadyForQuery. The end of the connection is a line as well, the last one.
@@ -135,12 +128,11 @@ internal sealed class RawClient : IDisposable
         _assembler.Dispose();
     }
 
-    private async Task SendAsync(ReadOnlyMemory<byte> bytes)
+    private async Task SendAsync(ReadOnlyMemory<byte> bytes, params int[] splitPoints)
     {
         try
         {
-            while (!bytes.IsEmpty)
-                bytes = bytes[await _socket.SendAsync(bytes, TestContext.Current.CancellationToken)..];
+            await Splitter.SendAsync(_socket, bytes, splitPoints);
         }
         catch (SocketException)
         {

@@ -7,6 +7,26 @@ namespace Dcp.SystemTests.Isolation;
 public sealed class SplitMessageTests(PostgresFixture postgres)
 {
     [Fact]
+    public async Task A_listening_client_gets_a_response_wherever_its_Bind_is_split()
+    {
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
+        );
+        using var client = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        Assert.Empty(await client.QueryAsync("listen split_bind"));
+        Assert.Empty(
+            await client.QueryAsync(Request.Create("prepare", 1, Send.Parse("statement", "select 1"), Send.Sync))
+        );
+        var execute = Request.Create("execute", 1, Send.Bind("statement"), Send.Execute, Send.Sync);
+        foreach (var sql in (string[])["begin", "commit"])
+        {
+            Assert.Empty(await client.QueryAsync(sql));
+            for (var offset = 1; offset < execute.Bytes.Length; offset++)
+                Assert.Equal(["1"], await client.QueryAsync(execute with { SplitPoints = [offset] }));
+        }
+    }
+
+    [Fact]
     public async Task A_long_or_split_set_config_is_tracked_and_does_not_pin_its_client()
     {
         var database = await postgres.CreateDatabaseAsync();
@@ -17,10 +37,11 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
         using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
         const string read = "select length(coalesce(current_setting('app.claims', true), ''))";
         foreach (
-            var (length, name, isLocal) in from isLocal in (bool[])[true, false]
+            var (length, name, isLocal, isSplit) in from isLocal in (bool[])[true, false]
             from length in (int[])[10, 20_000, 300_000]
-            from name in (string[])["", $"set{length}{isLocal}"]
-            select (length, name, isLocal)
+            from isSplit in (bool[])[false, true]
+            from name in (string[])["", $"set{length}{isLocal}{isSplit}"]
+            select (length, name, isLocal, isSplit)
         )
         {
             var set = Request.Create(
@@ -32,7 +53,10 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
                 Send.Sync
             );
             await client.QueryAsync("begin");
-            Assert.Equal([$"{length}"], await client.QueryAsync(set with { SplitPoints = [set.Bytes.Length - 25] }));
+            Assert.Equal(
+                [$"{length}"],
+                await client.QueryAsync(set with { SplitPoints = isSplit ? [set.Bytes.Length - 25] : [] })
+            );
             await client.QueryAsync("commit");
 
             Assert.Equal(["0"], await other.QueryAsync(read));

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.LoadBalancing;
 
@@ -14,8 +14,6 @@ internal sealed partial class Balancer(
     IAsyncDisposable process
 ) : IAsyncDisposable
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
-
     internal int this[string port] => ports[port];
 
     internal string Log => log();
@@ -28,18 +26,9 @@ internal sealed partial class Balancer(
     internal async Task<string> GetTerminationAsync(int client)
     {
         Regex line = new($@"127\.0\.0\.1:{client} \[[^\]]*\] \S+ (\S+) \S+ \S+ (\S\S) ");
-        for (
-            var startedAt = Stopwatch.GetTimestamp();
-            Stopwatch.GetElapsedTime(startedAt) < s_timeout;
-            await Task.Delay(50, TestContext.Current.CancellationToken)
-        )
-        {
-            if (line.Match(Log) is { Success: true } match)
-                return $"{match.Groups[1].Value} {match.Groups[2].Value}";
-        }
-
-        Assert.Fail($"{name} has no line of the client at port {client}. Its log:\n{Log}");
-        return "";
+        await Eventually.TrueAsync(() => line.IsMatch(Log), () => $"{name}, client port {client}:\n{Log}");
+        var match = line.Match(Log);
+        return $"{match.Groups[1].Value} {match.Groups[2].Value}";
     }
 
     /// <summary>
@@ -51,11 +40,9 @@ internal sealed partial class Balancer(
     {
         using HttpClient http = new();
         var last = "";
-        for (
-            var startedAt = Stopwatch.GetTimestamp();
-            Stopwatch.GetElapsedTime(startedAt) < s_timeout;
-            await Task.Delay(50, TestContext.Current.CancellationToken)
-        )
+        return await Eventually.MatchAsync(ReadAsync, until ?? (_ => true), () => $"{name}:\n{last}\n{Log}");
+
+        async Task<IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>>> ReadAsync()
         {
             last = await http.GetStringAsync(
                 $"http://127.0.0.1:{statsPort}/;csv",
@@ -63,7 +50,7 @@ internal sealed partial class Balancer(
             );
             var lines = last.Split('\n', StringSplitOptions.RemoveEmptyEntries);
             var columns = lines[0][2..].TrimEnd(',').Split(',');
-            var rows = lines
+            return lines
                 .Skip(1)
                 .Select(SplitCells)
                 .ToDictionary(
@@ -74,12 +61,7 @@ internal sealed partial class Balancer(
                                 .Select((column, i) => (column, cells[i]))
                                 .ToDictionary(cell => cell.column, cell => cell.Item2)
                 );
-            if (until is null || until(rows))
-                return rows;
         }
-
-        Assert.Fail($"{name}'s statistics do not become what they should:\n{last}\n{Log}");
-        throw new InvalidOperationException();
     }
 
     /// <summary>Waits until a server's state is this one: <c>UP</c>, <c>DOWN</c>.</summary>

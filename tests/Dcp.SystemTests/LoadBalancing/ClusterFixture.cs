@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.LoadBalancing;
@@ -6,8 +5,6 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// <summary>A primary with two standbys that follow it by streaming.</summary>
 public sealed class ClusterFixture : IAsyncDisposable
 {
-    private static readonly TimeSpan s_replayTimeout = TimeSpan.FromSeconds(60);
-
     private ClusterFixture(PostgresServer primary, PostgresServer[] standbys)
     {
         Primary = primary;
@@ -65,19 +62,14 @@ public sealed class ClusterFixture : IAsyncDisposable
         foreach (var standby in Standbys)
         {
             await using var connection = await standby.ConnectAsync("app", Users.Trust);
-            var clock = Stopwatch.StartNew();
-            while (
-                await connection.ScalarAsync(
-                    $"select coalesce(pg_last_wal_replay_lsn() >= '{walPosition}'::pg_lsn, false)::text"
-                ) != "true"
-            )
-            {
-                Assert.True(
-                    clock.Elapsed < s_replayTimeout,
-                    $"The standby at port {standby.Port} has not copied up to {walPosition} within {s_replayTimeout}."
-                );
-                await Task.Delay(20, TestContext.Current.CancellationToken);
-            }
+            await Eventually.EqualAsync(
+                "true",
+                () =>
+                    connection.ScalarAsync(
+                        $"select coalesce(pg_last_wal_replay_lsn() >= '{walPosition}'::pg_lsn, false)::text"
+                    ),
+                () => standby.Log
+            );
         }
     }
 

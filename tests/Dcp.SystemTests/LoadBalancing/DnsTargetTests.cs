@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Dcp.SystemTests.Support;
@@ -12,8 +11,6 @@ namespace Dcp.SystemTests.LoadBalancing;
 public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
 {
     private const string Name = "db.test.example";
-
-    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-names-").FullName;
 
@@ -73,7 +70,13 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
         string[] expected = [.. nodes.Select(node => $"{ClusterHosts.Address(node)}:6432")];
         Dictionary<string, int> before = [];
         var last = "";
-        for (var startedAt = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(startedAt) < s_timeout; )
+        await Eventually.TrueAsync(
+            AreAllUsedAsync,
+            () => $"Expected: {string.Join(' ', expected)}\n{last}\n{front.Log}",
+            seconds: 120
+        );
+
+        async Task<bool> AreAllUsedAsync()
         {
             var response = await Tool.PsqlAsync(
                 $"host={_directory} port=5433 dbname={database} user={Users.Trust}",
@@ -86,18 +89,12 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
                 .Lines.Select(line => line.Split('|'))
                 .Where(cells => cells[0] == "in")
                 .ToDictionary(cells => cells[3], cells => int.Parse(cells[11], CultureInfo.InvariantCulture));
-            if (now.Keys.Order().SequenceEqual(expected))
-            {
-                if (before.Count == 0)
-                    before = now;
-                if (expected.All(address => now[address] > before[address]))
-                    return;
-            }
-
-            await Task.Delay(50, TestContext.Current.CancellationToken);
+            if (!now.Keys.Order().SequenceEqual(expected))
+                return false;
+            if (before.Count == 0)
+                before = now;
+            return expected.All(address => now[address] > before[address]);
         }
-
-        Assert.Fail($"{string.Join(' ', expected)} are not all used: {last}\n{front.Log}");
     }
 
     private PoolerConfig CreateConfig(string database)

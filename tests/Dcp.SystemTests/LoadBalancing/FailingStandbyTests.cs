@@ -66,8 +66,7 @@ public sealed class FailingStandbyTests
             );
             await RunAsync(second, "select pg_reload_conf()");
             var before = _confirmed;
-            while (_confirmed < before + 5 && _faults.IsEmpty)
-                await Task.Delay(20, TestContext.Current.CancellationToken);
+            await Eventually.TrueAsync(() => _confirmed >= before + 5 || !_faults.IsEmpty, seconds: 120);
             await WaitUntilReadOnAsync(second);
         }
         finally
@@ -88,12 +87,11 @@ public sealed class FailingStandbyTests
     private async Task WaitUntilReadOnAsync(params PostgresServer[] hosts)
     {
         _reads.Clear();
-        var limit = DateTime.UtcNow + TimeSpan.FromMinutes(2);
-        while (_faults.IsEmpty && hosts.Any(host => _reads.GetValueOrDefault(host.Port) < 20))
-        {
-            Assert.True(DateTime.UtcNow < limit, $"reads by port: {string.Join(' ', _reads)}");
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        await Eventually.TrueAsync(
+            () => !_faults.IsEmpty || hosts.All(host => _reads.GetValueOrDefault(host.Port) >= 20),
+            () => $"Reads by port: {string.Join(' ', _reads)}",
+            seconds: 120
+        );
     }
 
     /// <summary>Errors are only allowed from the shutdown of the primary on.</summary>
@@ -104,14 +102,14 @@ public sealed class FailingStandbyTests
             try
             {
                 await using var client = await pooler.ConnectAsync();
-                for (; !_isFinished; await Task.Delay(10, CancellationToken.None))
+                for (; !_isFinished; await Delay.PaceAsync(10))
                     await step(client);
             }
             catch (NpgsqlException exception)
             {
                 if (!_isSwitching)
                     _faults.Enqueue(exception.Message);
-                await Task.Delay(50, CancellationToken.None);
+                await Delay.PaceAsync(50);
             }
         }
     }
@@ -121,7 +119,7 @@ public sealed class FailingStandbyTests
         var next = _confirmed + 1;
         await client.ExecuteAsync($"insert into t values ({next})");
         _confirmed = next;
-        await Task.Delay(20, CancellationToken.None);
+        await Delay.PaceAsync(20);
     }
 
     private async Task ReadAsync(NpgsqlConnection client)

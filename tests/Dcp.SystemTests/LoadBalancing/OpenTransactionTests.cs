@@ -20,8 +20,7 @@ public sealed class OpenTransactionTests
             cluster.CreateConfig($"reads=statement check_user={Users.Trust} reads_wait=1s max_lag=60s")
         );
         await using var reader = await pooler.ConnectAsync();
-        while (await ReadAsync() != "0 on")
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        await Eventually.EqualAsync("0 on", ReadAsync);
 
         await using var batch = await cluster.Primary.ConnectAsync("app", Users.Admin);
         await batch.ExecuteAsync("begin; insert into batch values (0)");

@@ -50,7 +50,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
             {
                 primary.Freeze(true);
                 load.RecordFault();
-                var frozen = Task.Delay(s_freezeDuration, TestContext.Current.CancellationToken);
+                var frozen = Delay.ElapseAsync(s_freezeDuration);
                 await cluster.WaitForNewPrimaryAsync(primary);
                 await frozen;
                 primary.Freeze(false);
@@ -65,7 +65,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
             {
                 primary.FreezePostmaster(true);
                 load.RecordFault();
-                await Task.Delay(s_freezeDuration, TestContext.Current.CancellationToken);
+                await Delay.ElapseAsync(s_freezeDuration);
                 primary.FreezePostmaster(false);
             }
         );
@@ -77,7 +77,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
             {
                 cluster.Hosts.First(host => !ReferenceEquals(host, primary)).Kill();
                 load.RecordFault();
-                await Task.Delay(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+                await Delay.ElapseAsync(TimeSpan.FromSeconds(10));
             }
         );
 
@@ -90,7 +90,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
                 foreach (var standby in standbys)
                     standby.FreezeReplay(true);
                 load.RecordFault();
-                await Task.Delay(TimeSpan.FromSeconds(30), TestContext.Current.CancellationToken);
+                await Delay.ElapseAsync(TimeSpan.FromSeconds(30));
                 foreach (var standby in standbys)
                     standby.FreezeReplay(false);
             }

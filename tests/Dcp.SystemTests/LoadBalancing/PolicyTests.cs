@@ -152,14 +152,11 @@ public sealed class PolicyTests(PostgresFixture postgres)
             await using var probed = await Connections.OpenAsync(port, "app", Users.Trust);
             await using var silent = await Connections.OpenAsync(unprobed, "app", Users.Trust);
             // There is one timer for each socket, and until all bytes are acknowledged it is another.
-            var sockets = "";
-            for (var i = 0; i < 600 && !sockets.Contains("timer:(keepalive,", StringComparison.Ordinal); i++)
-            {
-                await Task.Delay(50, TestContext.Current.CancellationToken);
-                sockets = await ListSocketsAsync(port);
-            }
-
-            Assert.Contains("timer:(keepalive,", sockets, StringComparison.Ordinal);
+            await Eventually.MatchAsync(
+                () => ListSocketsAsync(port),
+                sockets => sockets.Contains("timer:(keepalive,", StringComparison.Ordinal),
+                seconds: 30
+            );
             Assert.DoesNotContain("keepalive", await ListSocketsAsync(unprobed), StringComparison.Ordinal);
         }
         finally

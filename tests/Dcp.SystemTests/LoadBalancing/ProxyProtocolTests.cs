@@ -43,24 +43,19 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
             + $"{fromDcp}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
         var conninfo = $"host=127.0.0.1 port={front} dbname=app user={Users.Trust} sslmode=disable";
-        var result = await Tool.PsqlAsync(conninfo, "select 42");
-        for (var i = 0; i < 600 && result.ExitCode != 0; i++)
-        {
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-            result = await Tool.PsqlAsync(conninfo, "select 42");
-        }
+        var result = await Eventually.MatchAsync(
+            () => Tool.PsqlAsync(conninfo, "select 42"),
+            psql => psql.ExitCode == 0
+        );
 
-        Assert.Equal("42\n", result.EnsureSuccess().Output);
-        HashSet<string> actual = [];
-        for (var i = 0; i < 600 && actual.Count == 0; i++)
-        {
-            actual = [.. ParseAddresses(haproxy.Log, "front ")];
-            actual.IntersectWith(ParseAddresses(haproxy.Log, "back "));
-            actual.RemoveWhere(address => !CreateLogLineRegex(address).IsMatch(pooler.Log));
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-
-        Assert.True(actual.Count > 0, $"{haproxy.Log}\n{pooler.Log}");
+        Assert.Equal("42\n", result.Output);
+        await Eventually.TrueAsync(
+            () =>
+                ParseAddresses(haproxy.Log, "front ")
+                    .Intersect(ParseAddresses(haproxy.Log, "back "))
+                    .Any(address => CreateLogLineRegex(address).IsMatch(pooler.Log)),
+            () => $"{haproxy.Log}\n{pooler.Log}"
+        );
     }
 
     [Theory]
@@ -105,7 +100,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
 
         var name = (await client.ScalarAsync("show application_name"))!;
         var address = name[(name.LastIndexOf(' ') + 1)..];
-        Assert.Contains(address, ParseAddresses(haproxy.Log, "front "));
+        await Eventually.TrueAsync(() => ParseAddresses(haproxy.Log, "front ").Contains(address), () => haproxy.Log);
         Assert.Contains(
             $"|{address.Replace(':', '|')}|",
             (await pooler.ConsoleAsync("SHOW CLIENTS")).EnsureSuccess().Output,
@@ -147,7 +142,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
 
         (await Tool.PsqlAsync(pooler.Conninfo(), "select 1")).EnsureSuccess();
         await pooler.WaitForLogAsync("login attempt: db=app");
-        Assert.DoesNotContain(logged, pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(logged, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> ParseAddresses(string log, string prefix) =>

@@ -26,7 +26,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         """;
 
     [Fact]
-    public Task Clients_see_what_one_PostgreSQL_would_show() => RunAsync(seed: 1, cases: 240);
+    public Task Clients_see_what_one_PostgreSQL_would_show() => RunAsync(seed: 1, cases: Effort.Scale(240));
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -78,7 +78,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
                 await admin.ExecuteAsync($"select pg_wal_replay_{word}()");
             }
 
-            await Task.Delay(random.Next(20, 400), CancellationToken.None);
+            await Delay.ElapseAsync(random.Next(20, 400));
         }
 
         foreach (var standby in cluster.Standbys)
@@ -127,7 +127,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
                         """;
                 // Sometimes waits, so that the standbys catch up and get some of the requests.
                 if (random.Next(4) == 0)
-                    await Task.Delay(random.Next(250), TestContext.Current.CancellationToken);
+                    await Delay.ElapseAsync(random.Next(250));
             }
         }
 

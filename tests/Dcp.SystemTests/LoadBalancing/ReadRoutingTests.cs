@@ -34,10 +34,9 @@ public sealed class ReadRoutingTests
         );
         // The other standby may still be behind by less than max_lag.
         await using (var other = await cluster.Standbys[1].ConnectAsync("app", Users.Trust))
-        {
-            while (await other.ScalarAsync("select count(*) from pg_class where relname = 't'") != "1")
-                await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+            await Eventually.EqualAsync("1", () =>
+                other.ScalarAsync("select count(*) from pg_class where relname = 't'")
+            );
 
         Assert.Equal("0", await client.ScalarAsync("select count(*) from t"));
 
@@ -140,15 +139,7 @@ public sealed class ReadRoutingTests
         {
             await using var client = await pooler.ConnectAsync();
 
-            await client.ExecuteAsync("begin read only");
-            for (var i = 0; i < 500 && await client.ScalarAsync(IsStandbySql) != "on"; i++)
-            {
-                await client.ExecuteAsync("commit");
-                await Task.Delay(100, TestContext.Current.CancellationToken);
-                await client.ExecuteAsync("begin read only");
-            }
-
-            Assert.Equal("on", await client.ScalarAsync(IsStandbySql));
+            await BeginOnStandbyAsync(client, IsStandbySql);
             var rejected = await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync(sql));
             Assert.Equal(state, rejected.SqlState);
             await client.ExecuteAsync("rollback");
@@ -169,23 +160,17 @@ public sealed class ReadRoutingTests
             cluster.CreateConfig("reads=declared check_user=postgres max_lag=60s")
         );
         await using var client = await pooler.ConnectAsync();
-        await client.ExecuteAsync("begin read only");
-        while (await client.ScalarAsync($"{IsStandbySql} from t") != "on")
-        {
-            await client.ExecuteAsync("commit");
-            await client.ExecuteAsync("begin read only");
-        }
+        await BeginOnStandbyAsync(client, $"{IsStandbySql} from t");
 
         var port = await client.ScalarAsync("show port");
         await using var standby = await cluster
             .Standbys.Single(one => $"{one.Port}" == port)
             .ConnectAsync("app", Users.Admin);
         await standby.ExecuteAsync("select pg_wal_replay_pause()");
-        while (await standby.ScalarAsync("select pg_get_wal_replay_pause_state()") != "paused")
-            await Task.Delay(10, TestContext.Current.CancellationToken);
+        await Eventually.EqualAsync("paused", () => standby.ScalarAsync("select pg_get_wal_replay_pause_state()"));
         await direct.ExecuteAsync("insert into t values (2)");
         var waiting = client.ScalarAsync("select max(a) from t");
-        await Task.Delay(300, TestContext.Current.CancellationToken);
+        await Delay.ElapseAsync(300);
         await standby.ExecuteAsync("select pg_wal_replay_resume()");
         Assert.Equal("2", await waiting);
 
@@ -246,11 +231,22 @@ public sealed class ReadRoutingTests
         Assert.Equal("off", await client.ScalarAsync("select current_setting('transaction_read_only')"));
     }
 
-    private static async Task WaitUntilOnStandbyAsync(NpgsqlConnection client)
-    {
-        while (await client.ScalarAsync(IsStandbySql) != "on")
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-    }
+    private static Task WaitUntilOnStandbyAsync(NpgsqlConnection client) =>
+        Eventually.EqualAsync("on", () => client.ScalarAsync(IsStandbySql));
+
+    /// <summary>Begins read-only transactions until one runs on a standby, and leaves that one open.</summary>
+    private static Task BeginOnStandbyAsync(NpgsqlConnection client, string isStandbySql) =>
+        Eventually.TrueAsync(
+            async () =>
+            {
+                await client.ExecuteAsync("begin read only");
+                if (await client.ScalarAsync(isStandbySql) == "on")
+                    return true;
+                await client.ExecuteAsync("commit");
+                return false;
+            },
+            source: "a transaction runs on a standby"
+        );
 
     /// <summary>Returns how often a row was missing. Half of the clients read on another connection.</summary>
     /// <param name="until">The client writes 20 rows, and more until this task is done.</param>
@@ -277,7 +273,7 @@ public sealed class ReadRoutingTests
                 if (actual.EndsWith("on", StringComparison.Ordinal))
                     from++;
                 else
-                    await Task.Delay(5, TestContext.Current.CancellationToken);
+                    await Delay.PaceAsync(5);
             }
         }
 

@@ -58,8 +58,7 @@ public sealed class SessionAttrsTests
         }
 
         // The server heeds the signal in its own time, and new connections only from then on.
-        while (await ReadOnlyAsync(cluster.Primary) != "on")
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        await Eventually.EqualAsync("on", () => ReadOnlyAsync(cluster.Primary));
 
         foreach (var pooler in (PoolerProcess[])[waitingPooler, failFastPooler])
             (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();

@@ -172,39 +172,24 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         [.. (await GetRowsAsync(pooler, owner)).Select(cells => int.Parse(cells[11], CultureInfo.InvariantCulture))];
 
     /// <summary>Until each host has so many servers, at least.</summary>
-    private static async Task WaitForServersAsync(PoolerProcess pooler, int[] expected)
-    {
-        string[][] rows = [];
-        for (var i = 0; i < 600; i++)
-        {
-            rows = await GetRowsAsync(pooler, "app|database|");
-            int[] servers = [.. rows.Select(cells => int.Parse(cells[8], CultureInfo.InvariantCulture))];
-            if (servers.Zip(expected).All(pair => pair.Second == 0 ? pair.First == 0 : pair.First >= pair.Second))
-                return;
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
+    private static Task<int[]> WaitForServersAsync(PoolerProcess pooler, int[] expected) =>
+        Eventually.MatchAsync(
+            async () =>
+                (await GetRowsAsync(pooler, "app|database|"))
+                    .Select(cells => int.Parse(cells[8], CultureInfo.InvariantCulture))
+                    .ToArray(),
+            servers =>
+                servers.Zip(expected).All(pair => pair.Second == 0 ? pair.First == 0 : pair.First >= pair.Second),
+            () => pooler.Log
+        );
 
-        Assert.Fail($"{string.Join('\n', rows.Select(cells => string.Join('|', cells)))}\n{pooler.Log}");
-    }
-
-    private static async Task<string[]> WaitForRowAsync(
-        PoolerProcess pooler,
-        string prefix,
-        Predicate<string[]> condition
-    )
-    {
-        string[] row = [];
-        for (var i = 0; i < 600; i++)
-        {
-            row = (await GetRowsAsync(pooler, prefix)).Single();
-            if (condition(row))
-                return row;
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-
-        Assert.Fail($"{string.Join('|', row)}\n{pooler.Log}");
-        return row;
-    }
+    private static Task<string[]> WaitForRowAsync(PoolerProcess pooler, string prefix, Predicate<string[]> condition) =>
+        Eventually.MatchAsync(
+            async () => (await GetRowsAsync(pooler, prefix)).Single(),
+            condition,
+            () => pooler.Log,
+            source: prefix
+        );
 
     private static async Task<string[][]> GetRowsAsync(PoolerProcess pooler, string prefix) =>
         [

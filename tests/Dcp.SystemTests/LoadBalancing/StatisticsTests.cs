@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -12,8 +11,6 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// </summary>
 public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
-
     /// <summary>Numbers that differ from one run to the next.</summary>
     private static readonly HashSet<string> s_variableColumns =
     [
@@ -126,20 +123,18 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
             held.Add(await SocketPair.ConnectAsync(balancer["queue"]));
         }
 
-        List<string> differences = [];
-        for (
-            var startedAt = Stopwatch.GetTimestamp();
-            Stopwatch.GetElapsedTime(startedAt) < s_timeout;
-            await Task.Delay(100, TestContext.Current.CancellationToken)
-        )
+        try
         {
-            differences = FindDifferences(await balancers.Haproxy.GetStatsAsync(), await balancers.Dcp.GetStatsAsync());
-            if (differences.Count == 0)
-                break;
+            await Eventually.MatchAsync(
+                async () =>
+                    FindDifferences(await balancers.Haproxy.GetStatsAsync(), await balancers.Dcp.GetStatsAsync()),
+                differences => differences.Count == 0
+            );
         }
-
-        held.ForEach(socket => socket.Dispose());
-        Assert.True(differences.Count == 0, string.Join('\n', differences));
+        finally
+        {
+            held.ForEach(socket => socket.Dispose());
+        }
     }
 
     /// <summary>A session that ends like this, and is over when it returns.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.LoadBalancing;
 
@@ -116,7 +117,7 @@ public sealed class TimeoutTests : IDisposable
             {
                 await from.SendAsync("x"u8.ToArray());
                 Assert.Equal("x", await SocketPair.ReadEventAsync(to));
-                await Task.WhenAny(ended, Task.Delay(100, TestContext.Current.CancellationToken));
+                await Task.WhenAny(ended, Delay.PaceAsync(100));
             }
 
             Assert.Equal("end", await ended);
@@ -262,7 +263,7 @@ public sealed class TimeoutTests : IDisposable
             Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             queue.Add(socket);
             var connected = socket.ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken).AsTask();
-            if (await Task.WhenAny(connected, Task.Delay(3000, TestContext.Current.CancellationToken)) != connected)
+            if (await Task.WhenAny(connected, Delay.ElapseAsync(3000)) != connected)
                 return;
             await connected;
         }

@@ -163,26 +163,29 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
     /// that it knows which is which. If the first check finds that a server is the wrong one, HAProxy cuts its
     /// connections.
     /// </summary>
-    private static async Task WaitForRoleAsync(int port, string inRecovery)
-    {
-        var last = "";
-        for (var (attempts, equal) = (0, 0); equal < 4; attempts++)
-        {
-            try
+    private static Task WaitForRoleAsync(int port, string inRecovery) =>
+        Eventually.EqualAsync(
+            inRecovery,
+            async () =>
             {
-                last = await QueryRoleAsync(port);
-            }
-            catch (NpgsqlException exception) when (exception is not PostgresException)
-            {
-                last = exception.Message;
-            }
+                try
+                {
+                    for (var i = 0; i < 4; i++)
+                    {
+                        if (await QueryRoleAsync(port) is var role && role != inRecovery)
+                            return role;
+                    }
 
-            equal = last == inRecovery ? equal + 1 : 0;
-            Assert.True(attempts < 300, $"port {port} still leads to {last}");
-            if (equal == 0)
-                await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-    }
+                    return inRecovery;
+                }
+                catch (NpgsqlException exception) when (exception is not PostgresException)
+                {
+                    return exception.Message;
+                }
+            },
+            seconds: 30,
+            source: $"four connections to port {port}"
+        );
 
     private static async Task<string?> QueryRoleAsync(int port)
     {

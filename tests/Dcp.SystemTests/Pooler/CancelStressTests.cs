@@ -23,7 +23,6 @@ public sealed class CancelStressTests(PostgresFixture postgres)
 
         Assert.True(cancelled.Sum() > 0, "no cancel ever came in time");
         Assert.Equal("1", await (await pooler.ConnectAsync()).ScalarAsync("select 1"));
-        Assert.DoesNotContain("internal error", pooler.Log, StringComparison.Ordinal);
     }
 
     /// <summary>Odd clients cancel, even ones never do. How often it was cancelled.</summary>
@@ -47,7 +46,7 @@ public sealed class CancelStressTests(PostgresFixture postgres)
                 var delay = random.Next(30);
                 cancel = Task.Run(async () =>
                 {
-                    await Task.Delay(delay, TestContext.Current.CancellationToken);
+                    await Delay.ElapseAsync(delay);
                     command.Cancel();
                 });
             }

@@ -78,7 +78,7 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
             (await pooler.ConsoleAsync("SHOW PROBLEMS")).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain(Users.Password, pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain(Users.Password, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -56,6 +56,6 @@ public sealed class FileLimitTests(PostgresFixture postgres)
         await using var late = await pooler.ConnectAsync(database);
         Assert.Equal("2", await late.ScalarAsync("select 2"));
         Assert.False(pooler.HasExited);
-        Assert.DoesNotContain("failed", pooler.Log);
+        Assert.DoesNotContain("failed", await pooler.StopAndReadLogAsync());
     }
 }

@@ -30,7 +30,7 @@ public sealed class IdleSessionTests
             {
                 Assert.Equal($"{round}", await connection.ScalarAsync($"select {round}"));
                 // Next to the server's own limit, where the two meet on their way.
-                await Task.Delay(244 + ((client + round) % 10), TestContext.Current.CancellationToken);
+                await Delay.ElapseAsync(244 + ((client + round) % 10));
             }
         }
     }

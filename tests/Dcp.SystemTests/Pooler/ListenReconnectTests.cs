@@ -166,7 +166,7 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             await connection.ExecuteAsync(
                 i % 2 == 0 ? $"notify a, '{i}'" : string.Create(CultureInfo.InvariantCulture, $"notify \"B b\", '{i}'")
             );
-            await Task.Delay(1, CancellationToken.None);
+            await Delay.PaceAsync(1);
         }
     }
 
@@ -175,17 +175,8 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             $"select string_agg(pid::text, ',') from pg_stat_activity where datname = '{database}' and application_name = 'dcp listens'"
         )!;
 
-    private static async Task WaitUntilNoListenersAsync(NpgsqlConnection direct, string database)
-    {
-        for (var i = 0; i < 600; i++)
-        {
-            if (string.IsNullOrEmpty(await GetListenerPidsAsync(direct, database)))
-                return;
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        }
-
-        Assert.Fail("somebody listens");
-    }
+    private static Task WaitUntilNoListenersAsync(NpgsqlConnection direct, string database) =>
+        Eventually.MatchAsync(() => GetListenerPidsAsync(direct, database), string.IsNullOrEmpty, seconds: 30);
 
     private static ConcurrentQueue<string> RecordNotifications(NpgsqlConnection connection)
     {

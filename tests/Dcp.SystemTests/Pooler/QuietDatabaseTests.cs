@@ -58,7 +58,7 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         await client.ExecuteAsync("select 1");
         await direct.ExecuteAsync(change);
         const string tenant = "select current_setting('app.tenant', true)";
-        await WaitUntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await client.ExecuteAsync(statement);
             return await other.ScalarAsync(tenant) != "acme" && await client.ScalarAsync(tenant) == "acme";
@@ -72,24 +72,15 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
         await direct.ExecuteAsync(Schema);
         await using var client = await pooler.ConnectAsync(database, Users.Admin);
-        await WaitUntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await client.ExecuteAsync("insert into t values (1)");
-            await Task.Delay(100, TestContext.Current.CancellationToken);
+            await Delay.ElapseAsync(100);
             var confirmed = await direct.ScalarAsync(
                 "select count(*) from pg_stat_activity where datname = current_database() "
                     + "and state = 'idle' and query ~ '^SELECT CASE.*SELECT xmin|EXECUTE \"PGBOUNCER_catalog'"
             );
             return confirmed == "1";
         });
-    }
-
-    private static async Task WaitUntilAsync(Func<Task<bool>> condition)
-    {
-        for (var attempts = 0; !await condition(); attempts++)
-        {
-            Assert.True(attempts < 200, "the catalog was not read");
-            await Task.Delay(200, TestContext.Current.CancellationToken);
-        }
     }
 }

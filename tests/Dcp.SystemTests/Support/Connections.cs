@@ -61,36 +61,23 @@ public static class Connections
 
     /// <summary>Waits until a session in the database sleeps: from then on a cancel request has an effect.</summary>
     /// <param name="mark">Part of the statement's text, if other sessions may sleep there as well.</param>
-    public static async Task WaitUntilSleepingAsync(this NpgsqlConnection direct, string database, string mark = "")
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
-        while (
-            await direct.ScalarAsync(
-                $"select count(*) from pg_stat_activity where datname = '{database}' and wait_event = 'PgSleep' and query like '%{mark}%'"
-            ) != "1"
-        )
-        {
-            Assert.False(limit.IsCancellationRequested, "Nobody sleeps.");
-            await Task.Delay(10, CancellationToken.None);
-        }
-    }
+    public static Task WaitUntilSleepingAsync(this NpgsqlConnection direct, string database, string mark = "") =>
+        Eventually.EqualAsync("1", () =>
+            direct.ScalarAsync(
+                $"select count(*) from pg_stat_activity where datname = '{database}' "
+                    + $"and wait_event = 'PgSleep' and query like '%{mark}%'"
+            )
+        );
 
     /// <summary>Waits until a session in the database waits for a lock.</summary>
-    public static async Task WaitUntilWaitingForLockAsync(this NpgsqlConnection direct, string database)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
-        while (
-            await direct.ScalarAsync(
-                $"select count(*) from pg_stat_activity where datname = '{database}' and wait_event_type = 'Lock'"
-            ) == "0"
-        )
-        {
-            Assert.False(limit.IsCancellationRequested, "Nobody waits for a lock.");
-            await Task.Delay(10, CancellationToken.None);
-        }
-    }
+    public static Task WaitUntilWaitingForLockAsync(this NpgsqlConnection direct, string database) =>
+        Eventually.MatchAsync(
+            () =>
+                direct.ScalarAsync(
+                    $"select count(*) from pg_stat_activity where datname = '{database}' and wait_event_type = 'Lock'"
+                ),
+            waiting => waiting != "0"
+        );
 
     public static async Task<int> ExecuteAsync(this NpgsqlConnection connection, string sql)
     {

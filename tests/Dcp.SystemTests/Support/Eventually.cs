@@ -73,7 +73,7 @@ internal static class Eventually
         [CallerArgumentExpression(nameof(read))] string source = ""
     ) => MatchAsync(read, actual => Equals(expected, actual), details, seconds, $"{source} == {expected}");
 
-    /// <summary>Waits until the task has completed or the condition holds. Does not observe the task's result.</summary>
+    /// <summary>Waits until the task has completed, in any way, or the condition holds.</summary>
     internal static Task DoneOrAsync(
         Task task,
         Func<Task<bool>> condition,

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Dcp.Workload.Database;
 
 namespace Dcp.SystemTests.Support;
@@ -6,7 +5,6 @@ namespace Dcp.SystemTests.Support;
 /// <summary>The distribution's HAProxy, with a file of the test's: what dcp's balancing is held against.</summary>
 public sealed class HaproxyProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly GuardedProcess _process;
@@ -59,24 +57,14 @@ public sealed class HaproxyProcess : IAsyncDisposable
         _log.Dispose();
     }
 
-    private async Task WaitUntilListeningAsync(int port)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_startTimeout);
-        while (true)
-        {
-            Assert.False(_process.HasExited, $"HAProxy ended. It said:\n{Log}");
-            try
+    private Task WaitUntilListeningAsync(int port) =>
+        Eventually.TrueAsync(
+            () =>
             {
-                using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync("127.0.0.1", port, limit.Token);
-                return;
-            }
-            catch (SocketException)
-            {
-                Assert.False(limit.IsCancellationRequested, $"HAProxy does not listen. It said:\n{Log}");
-                await Task.Delay(10, CancellationToken.None);
-            }
-        }
-    }
+                Assert.False(_process.HasExited, $"HAProxy ended. Its log:\n{Log}");
+                return Ports.IsListeningAsync(port);
+            },
+            () => Log,
+            seconds: 30
+        );
 }

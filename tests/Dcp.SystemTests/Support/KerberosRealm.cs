@@ -118,20 +118,11 @@ public sealed class KerberosRealm : IAsyncDisposable
 
     private async Task WaitUntilUpAsync(string user)
     {
-        ToolResult? last = null;
-        for (var i = 0; i < 300; i++)
-        {
-            last = await Tool.RunAsync("kinit", [user], input: $"{Password}\n", environment: Environment);
-            if (last.ExitCode == 0)
-            {
-                await LogOutAsync();
-                return;
-            }
-
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-
-        last!.EnsureSuccess();
+        await Eventually.MatchAsync(
+            () => Tool.RunAsync("kinit", [user], input: $"{Password}\n", environment: Environment),
+            kinit => kinit.ExitCode == 0
+        );
+        await LogOutAsync();
     }
 
     private Task AdministerAsync(string command) => RunAsync("kadmin.local", "-r", Name, "-q", command);

@@ -15,6 +15,8 @@ public sealed class PoolerConfig
     /// <summary>Another one. At 0, dcp checks every server that it believes to be clean.</summary>
     internal const string AuditDelay = "server_audit_delay";
 
+    private bool _hasBackgroundWork = true;
+
     /// <summary>Entries of <c>[databases]</c>.</summary>
     public Dictionary<string, string> Databases { get; } = [];
 
@@ -50,6 +52,17 @@ public sealed class PoolerConfig
         return config;
     }
 
+    /// <summary>
+    /// Turns off what dcp does because time has passed, for a test that asserts exact counts. Catalog reads cannot be
+    /// turned off: such a test must wait for the first one and ignore the others, or use the simulation.
+    /// </summary>
+    public PoolerConfig WithoutBackgroundWork()
+    {
+        _hasBackgroundWork = false;
+        Settings[AuditDelay] = Settings["server_check_delay"] = "3600";
+        return this;
+    }
+
     internal async Task WriteAsync(string directory, int port)
     {
         // At the start, the guard gives the directory and its content to the pooler's user; other users have no access.
@@ -70,7 +83,9 @@ public sealed class PoolerConfig
             settings[name] = value;
 
         StringBuilder text = new();
-        AppendSection(text, "databases", Databases);
+        // Otherwise, the first request on a server that was idle for a moment is preceded by a liveness probe.
+        var suffix = _hasBackgroundWork ? "" : " retry_drained=0";
+        AppendSection(text, "databases", Databases.ToDictionary(entry => entry.Key, entry => entry.Value + suffix));
         AppendSection(text, "pgbouncer", settings);
         AppendSection(text, "users", UserSettings);
         return text.AppendLine(ExtraSections).ToString();

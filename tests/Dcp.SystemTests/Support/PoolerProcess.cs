@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Dcp.Workload.Database;
 using Npgsql;
 
@@ -10,8 +9,8 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class PoolerProcess : IAsyncDisposable
 {
-    // Bounds for what never comes: a busy machine takes its time, and no test waits for longer than it has to.
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
+    // Generous, because a busy machine is slow. They only end a test that would hang.
+    private const int StartSeconds = 120;
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The exit code of a process that aborted because of a bug: 128 and SIGABRT.</summary>
@@ -41,7 +40,7 @@ public sealed class PoolerProcess : IAsyncDisposable
 
     /// <summary>
     /// All that it has written to stdout and stderr; also after its end. A line may come later than the response to
-    /// which it belongs: see <see cref="WaitForLogAsync"/>.
+    /// which it belongs: see <see cref="WaitForLogAsync"/> and <see cref="StopAndReadLogAsync"/>.
     /// </summary>
     public string Log => _log.Text;
 
@@ -102,22 +101,15 @@ public sealed class PoolerProcess : IAsyncDisposable
     public Task<ToolResult> ConsoleAsync(string command) =>
         PoolerConsole.QueryAsync(new IPEndPoint(IPAddress.Loopback, Port), command);
 
-    /// <summary>
-    /// Asks the console again and again, for half a minute at the most, until its response is as wanted.
-    /// </summary>
-    public async Task WaitForConsoleAsync(string command, Predicate<string> condition)
-    {
-        var last = "";
-        for (var i = 0; i < 300; i++)
-        {
-            last = (await ConsoleAsync(command)).EnsureSuccess().Output;
-            if (condition(last))
-                return;
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-
-        Assert.Fail($"{last}\n{Log}");
-    }
+    /// <summary>Repeats a console command until its response meets the condition.</summary>
+    public Task WaitForConsoleAsync(string command, Predicate<string> condition) =>
+        Eventually.MatchAsync(
+            async () => (await ConsoleAsync(command)).EnsureSuccess().Output,
+            condition,
+            () => Log,
+            seconds: 30,
+            source: command
+        );
 
     /// <summary>
     /// Waits until a server of this database is idle. After a client has its response, dcp may still ask or clean its
@@ -162,67 +154,46 @@ public sealed class PoolerProcess : IAsyncDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>
-    /// Waits until the log holds the text, however long the pooler's clock makes it take, up to two minutes.
-    /// </summary>
-    public async Task WaitForLogAsync(string text)
+    public Task WaitForLogAsync(string text) =>
+        Eventually.TrueAsync(
+            () => Log.Contains(text, StringComparison.Ordinal),
+            () => Log,
+            StartSeconds,
+            $"the log contains '{text}'"
+        );
+
+    /// <summary>Stops the pooler and returns its complete log, which can show that a text is absent.</summary>
+    public async Task<string> StopAndReadLogAsync()
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StartTimeout);
-        while (!Log.Contains(text, StringComparison.Ordinal))
-        {
-            Assert.False(limit.IsCancellationRequested, $"'{text}' was not logged. The log:\n{Log}");
-            await Task.Delay(20, CancellationToken.None);
-        }
+        if (!HasExited)
+            await StopAsync(Signals.Quit);
+        return Log;
     }
 
+    /// <summary>Stops the pooler, and fails the test if it has logged a bug of its own.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _process.DisposeAsync();
-        var findings =
-            ExpectsFindings || _isDisposed
-                ? []
-                : Log.Split('\n').Where(line => line.Contains("the audit found", StringComparison.Ordinal)).ToArray();
+        if (_isDisposed)
+            return;
         _isDisposed = true;
+        await _process.DisposeAsync();
+        var log = Log;
         _log.Dispose();
-        Assert.Empty(findings);
+        Assert.False(log.Contains("internal error", StringComparison.Ordinal), log);
+        Assert.False(!ExpectsFindings && log.Contains("the audit found", StringComparison.Ordinal), log);
     }
 
-    private async Task WaitUntilUpAsync()
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StartTimeout);
-        while (!Log.Contains("process up", StringComparison.Ordinal))
-        {
-            if (_process.HasExited)
-                throw new PoolerStartException(_process.ExitCode, Log);
-            Assert.False(limit.IsCancellationRequested, $"The pooler is not up after {StartTimeout}. Its log:\n{Log}");
-            await Task.Delay(10, CancellationToken.None);
-        }
-    }
+    private Task WaitUntilUpAsync() =>
+        WaitForStartAsync(() => Task.FromResult(Log.Contains("process up", StringComparison.Ordinal)));
 
-    private async Task WaitUntilListeningAsync()
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(StartTimeout);
-        while (true)
-        {
-            if (_process.HasExited)
-                throw new PoolerStartException(_process.ExitCode, Log);
-            try
-            {
-                using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync("127.0.0.1", Port, limit.Token);
-                return;
-            }
-            catch (SocketException)
-            {
-                Assert.False(
-                    limit.IsCancellationRequested,
-                    $"The pooler does not listen after {StartTimeout}. Its log:\n{Log}"
-                );
-                await Task.Delay(10, CancellationToken.None);
-            }
-        }
-    }
+    private Task WaitUntilListeningAsync() => WaitForStartAsync(() => Ports.IsListeningAsync(Port));
+
+    private Task WaitForStartAsync(Func<Task<bool>> isStarted) =>
+        Eventually.TrueAsync(
+            async () =>
+                await isStarted() || (HasExited ? throw new PoolerStartException(_process.ExitCode, Log) : false),
+            () => Log,
+            StartSeconds,
+            "the pooler has started"
+        );
 }

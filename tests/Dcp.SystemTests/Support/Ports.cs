@@ -32,6 +32,20 @@ public static class Ports
         throw new InvalidOperationException($"No free port from {First} to {First + Count - 1}.");
     }
 
+    public static async Task<bool> IsListeningAsync(int port)
+    {
+        try
+        {
+            using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
     private static bool TryHold(string path)
     {
         try

@@ -160,8 +160,10 @@ public sealed class PostgresServer : IAsyncDisposable
         await connection.ExecuteAsync("select pg_reload_conf()");
 
         // The postmaster reads the rules before it passes the signal on to its children.
-        while (await connection.ScalarAsync("select pg_conf_load_time()::text") == before)
-            await Task.Delay(10, TestContext.Current.CancellationToken);
+        await Eventually.MatchAsync(
+            () => connection.ScalarAsync("select pg_conf_load_time()::text"),
+            loadedAt => loadedAt != before
+        );
     }
 
     public async Task CreateDatabaseAsync(string name)
@@ -217,14 +219,12 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private static async Task WaitForDataAsync(GuardedProcess dataOwner)
     {
-        while (!File.Exists(Path.Combine(dataOwner.Directory, "made")))
-        {
-            if (dataOwner.HasExited)
-                Assert.Fail(
-                    $"no data was made:\n{await dataOwner.WaitForExitAsync(TestContext.Current.CancellationToken)}"
-                );
-            await Task.Delay(20, TestContext.Current.CancellationToken);
-        }
+        var made = Path.Combine(dataOwner.Directory, "made");
+        await Eventually.TrueAsync(() => File.Exists(made) || dataOwner.HasExited, seconds: 300);
+        if (!File.Exists(made))
+            Assert.Fail(
+                $"No data directory was created:\n{await dataOwner.WaitForExitAsync(TestContext.Current.CancellationToken)}"
+            );
     }
 
     private static async Task<string[]> CopyTemplateAsync(string programs)

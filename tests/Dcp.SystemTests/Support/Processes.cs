@@ -44,16 +44,7 @@ internal static class Processes
     public static bool IsAlive(int pid) => Stat(pid) is [not ("Z" or "X"), ..];
 
     /// <summary>Waits for the end of a process that may not be a child of this one; a minute at the most.</summary>
-    public static async Task WaitForEndAsync(int pid)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
-        while (IsAlive(pid))
-        {
-            Assert.False(limit.IsCancellationRequested, $"Process {pid} does not end.");
-            await Task.Delay(10, CancellationToken.None);
-        }
-    }
+    public static Task WaitForEndAsync(int pid) => Eventually.TrueAsync(() => !IsAlive(pid), () => $"process {pid}");
 
     /// <summary>
     /// The process's state, its parent and the fields after them; null if there is no such process. The name before

@@ -80,7 +80,6 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         await busy.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
         Assert.False(File.Exists(_shared[$".s.PGSQL.{old.Port}"]));
-        Assert.DoesNotContain("internal error", successor.Log, StringComparison.Ordinal);
     }
 
     [Fact]

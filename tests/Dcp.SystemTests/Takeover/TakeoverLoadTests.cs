@@ -60,7 +60,6 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
                 var old = pooler;
                 pooler = await DcpProcess.TakeOverAsync(config, old);
                 Assert.Equal(0, await old.WaitForExitAsync());
-                Assert.DoesNotContain("internal error", old.Log, StringComparison.Ordinal);
                 await old.DisposeAsync();
                 Assert.All(work, task => Assert.False(task.IsFaulted, task.Exception?.ToString()));
             }
@@ -73,7 +72,6 @@ public sealed class TakeoverLoadTests(PostgresFixture postgres) : IDisposable
                 Assert.Equal($"rests {i}", await idle[i].ScalarAsync("show application_name"));
             foreach (var client in working.Concat(idle))
                 await client.DisposeAsync();
-            Assert.DoesNotContain("internal error", pooler.Log, StringComparison.Ordinal);
         }
         finally
         {

@@ -388,23 +388,25 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     private static async Task WaitForPageAsync(int port)
     {
         using HttpClient browser = new();
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
-        while (true)
-        {
-            try
+        await Eventually.TrueAsync(
+            async () =>
             {
-                Assert.Equal(
-                    HttpStatusCode.OK,
-                    (await browser.GetAsync(new Uri($"http://127.0.0.1:{port}/metrics"), limit.Token)).StatusCode
-                );
-                return;
-            }
-            catch (HttpRequestException)
-            {
-                await Task.Delay(20, limit.Token);
-            }
-        }
+                try
+                {
+                    using var page = await browser.GetAsync(
+                        new Uri($"http://127.0.0.1:{port}/metrics"),
+                        TestContext.Current.CancellationToken
+                    );
+                    Assert.Equal(HttpStatusCode.OK, page.StatusCode);
+                    return true;
+                }
+                catch (HttpRequestException)
+                {
+                    return false;
+                }
+            },
+            source: "the web server accepts connections"
+        );
     }
 
     private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>

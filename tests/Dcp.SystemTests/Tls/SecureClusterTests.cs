@@ -94,9 +94,7 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
             (await fixture.QueryAsync(pooler, "bob", "select 1")).Error,
             StringComparison.Ordinal
         );
-        for (var i = 0; i < 600 && await ConnectErrorsAsync(pooler) == "0"; i++)
-            await Task.Delay(50, TestContext.Current.CancellationToken);
-        Assert.NotEqual("0", await ConnectErrorsAsync(pooler));
+        await Eventually.MatchAsync(() => ConnectErrorsAsync(pooler), errors => errors != "0", seconds: 30);
     }
 
     private Task<PoolerProcess> StartInFrontOfAsync(ResettingTlsServer database)
@@ -242,12 +240,9 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
         await using NpgsqlCommand sleep = new("select pg_sleep(60)", client);
         Task running = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         await using var admin = await fixture.Server.ConnectAsync("postgres", Users.Admin);
-        while (
-            await admin.ScalarAsync(
-                "select count(*) from pg_stat_activity where usename = 'bob' and wait_event = 'PgSleep'"
-            ) != "1"
-        )
-            await Task.Delay(20, TestContext.Current.CancellationToken);
+        await Eventually.EqualAsync("1", () =>
+            admin.ScalarAsync("select count(*) from pg_stat_activity where usename = 'bob' and wait_event = 'PgSleep'")
+        );
         sleep.Cancel();
 
         var canceled = await Assert.ThrowsAsync<OperationCanceledException>(() => running);

@@ -84,13 +84,14 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         const string Count =
             "select coalesce(sum(calls), 0) from pg_stat_statements where query ~* '^reset all|source operator'";
         var server = await servers.GetAsync(version);
-        await using var pooler = await StartAsync(server, auditDelay: 3600);
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(server, ("default_pool_size", 1)).WithoutBackgroundWork()
+        );
         using var observer = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
         using var client = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         // Until dcp has read the catalog everything is in doubt.
-        string before;
-        do before = await CostAsync("select 1");
-        while (before != await CostAsync("select 1"));
+        var before = "";
+        await Eventually.TrueAsync(async () => (before = await CostAsync("select 1")) == await CostAsync("select 1"));
 
         foreach (var sql in OrdinarySql.Split(";\n"))
             Assert.Equal((sql, before), (sql, await CostAsync(sql)));
@@ -182,8 +183,7 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
             }
 
             // A server that dcp has closed holds its replication origin until its process has ended.
-            for (var i = 0; i < 1000 && await direct.QueryAsync(Sessions) is not ["t"]; i++)
-                await Task.Delay(10, TestContext.Current.CancellationToken);
+            await Eventually.MatchAsync(() => direct.QueryAsync(Sessions), haveEnded => haveEnded is ["t"]);
             var second = await RunAndDisconnectAsync(pooler, sql);
             if (first.Exists(IsError) || !first.SequenceEqual(second))
                 differences.Add($"{string.Join(", ", first)}; then {string.Join(", ", second)} for {sql}");
@@ -196,10 +196,8 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         Assert.Empty(differences);
     }
 
-    private static Task<PoolerProcess> StartAsync(PostgresServer server, int auditDelay = 0) =>
-        DcpProcess.StartAsync(
-            PoolerConfig.For(server, ("default_pool_size", 1), (PoolerConfig.AuditDelay, auditDelay))
-        );
+    private static Task<PoolerProcess> StartAsync(PostgresServer server) =>
+        DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1), (PoolerConfig.AuditDelay, 0)));
 
     /// <summary>A client says these until one is no error, and leaves. Its last response.</summary>
     private static async Task<List<string>> RunAndDisconnectAsync(

@@ -91,7 +91,7 @@ public sealed class VersionTests(PostgresVersions versions)
         Assert.Equal(["7"], await one.QueryAsync("select i from t"));
         await one.TerminateAsync();
         Assert.StartsWith("error 42P01", (await other.QueryAsync("select i from t"))[0], StringComparison.Ordinal);
-        Assert.DoesNotContain("catalogs", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("catalogs", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -235,16 +235,19 @@ public sealed class VersionTests(PostgresVersions versions)
             MetricTable.OpenSessions,
         ];
         HashSet<string> actual = [];
-        for (var i = 0; i < 300 && !actual.IsSupersetOf(counted); i++)
-        {
-            await Task.Delay(100, cancellation);
-            await connection.ExecuteAsync("select 1");
-            values.Clear();
-            await source.ReadAsync(values, cancellation);
-            actual.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
-        }
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                await connection.ExecuteAsync("select 1");
+                values.Clear();
+                await source.ReadAsync(values, cancellation);
+                actual.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
+                return actual.IsSupersetOf(counted);
+            },
+            () => $"Missing: {string.Join(", ", counted.Except(actual))}",
+            seconds: 30
+        );
 
-        Assert.Superset(counted.ToHashSet(), actual);
         Assert.Contains(MetricTable.BlockReads, values);
         Assert.Contains(MetricTable.WalSyncs, values);
         Assert.Contains(MetricTable.SessionWrites, values);

@@ -141,7 +141,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
                 await client.ScalarAsync("select 1");
             await using (var viaFrontend = await Connections.OpenAsync(front, "app", Users.Trust))
                 await viaFrontend.ScalarAsync("select 1");
-            await Task.WhenAny(Task.Delay(50, done));
+            await Delay.PaceAsync(50);
         }
     }
 
@@ -202,22 +202,23 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     {
         using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_port}/") };
         var last = "";
-        for (var i = 0; i < 600; i++)
-        {
-            try
+        await Eventually.TrueAsync(
+            async () =>
             {
-                if (await condition(http))
-                    return;
-            }
-            catch (HttpRequestException exception)
-            {
-                last = exception.Message;
-            }
-
-            await Task.Delay(200, TestContext.Current.CancellationToken);
-        }
-
-        Assert.Fail($"no answer: {description} {last}");
+                try
+                {
+                    return await condition(http);
+                }
+                catch (HttpRequestException exception)
+                {
+                    last = exception.Message;
+                    return false;
+                }
+            },
+            () => last,
+            seconds: 120,
+            source: description
+        );
     }
 
     [GeneratedRegex(@"\$(instance|database)")]

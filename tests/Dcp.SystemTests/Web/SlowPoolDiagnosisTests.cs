@@ -93,7 +93,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
             await page.BrowserContext.CloseAsync();
             Assert.DoesNotContain(
                 Secret,
-                pooler.Log + (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output,
+                (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output,
                 StringComparison.Ordinal
             );
         }
@@ -105,6 +105,8 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
                 );
         }
+
+        Assert.DoesNotContain(Secret, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     private static async Task<PoolerProcess> StartAsync(PostgresServer server, int web)
@@ -173,16 +175,11 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         return _clients[^1];
     }
 
-    private async Task WaitUntilAsync(PoolerProcess pooler, string command, string pattern)
-    {
-        for (
-            var response = "";
-            !Regex.IsMatch(response, pattern);
-            response = (await pooler.ConsoleAsync(command)).Output
-        )
-        {
-            Assert.False(_stop.IsCancellationRequested, $"no {pattern} in\n{response}");
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-        }
-    }
+    private static Task<string> WaitUntilAsync(PoolerProcess pooler, string command, string pattern) =>
+        Eventually.MatchAsync(
+            async () => (await pooler.ConsoleAsync(command)).Output,
+            response => Regex.IsMatch(response, pattern),
+            seconds: 300,
+            source: pattern
+        );
 }

@@ -20,15 +20,16 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
     {
         await using var pooler = await StartAsync();
         await using var client = await pooler.ConnectAsync("app", Users.Admin);
-        using CancellationTokenSource timeout = new(TimeSpan.FromMinutes(2));
-        var problems = "";
-        while (!problems.Contains(Reason, StringComparison.Ordinal))
-        {
-            timeout.Token.ThrowIfCancellationRequested();
-            for (var i = 0; i < 200; i++)
-                await client.ExecuteAsync(Call);
-            problems = (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output;
-        }
+        var problems = await Eventually.MatchAsync(
+            async () =>
+            {
+                for (var i = 0; i < 200; i++)
+                    await client.ExecuteAsync(Call);
+                return (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output;
+            },
+            text => text.Contains(Reason, StringComparison.Ordinal),
+            seconds: 120
+        );
 
         Assert.StartsWith($"state|app/{Users.Admin}|", problems, StringComparison.Ordinal);
         Assert.Contains("harmless_functions", problems, StringComparison.Ordinal);
@@ -77,7 +78,7 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
         PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{_port}" };
         config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={database}";
         config.Settings["pool_mode"] = "transaction";
-        var pooler = await DcpProcess.StartAsync(config);
+        var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
         await pooler.WaitForLogAsync("(web)");
         return pooler;
     }

@@ -446,14 +446,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
             // Those that are too many are accepted before they are closed, and the last of them may be on their way
             // yet.
-            var open = CountOpenFiles();
-            for (var i = 0; i < 100 && open >= 400; i++)
-            {
-                await Task.Delay(100, TestContext.Current.CancellationToken);
-                open = CountOpenFiles();
-            }
-
-            Assert.True(open < 400, $"{open} descriptors are open");
+            await Eventually.MatchAsync(() => Task.FromResult(CountOpenFiles()), open => open < 400, seconds: 10);
         }
         finally
         {
@@ -520,24 +513,22 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     private async Task WaitForPageAsync(string path, HttpStatusCode expected)
     {
         using HttpClient http = new();
-        var last = "nothing";
-        for (var i = 0; i < 150; i++)
-        {
-            try
+        await Eventually.EqualAsync(
+            $"{expected}",
+            async () =>
             {
-                using var response = await http.GetAsync(Address + path, TestContext.Current.CancellationToken);
-                if (response.StatusCode == expected)
-                    return;
-                last = $"{response.StatusCode}";
-            }
-            catch (HttpRequestException exception)
-            {
-                last = exception.Message;
-            }
-
-            await Task.Delay(200, TestContext.Current.CancellationToken);
-        }
-
-        Assert.Fail($"{path} answers {last}");
+                try
+                {
+                    using var response = await http.GetAsync(Address + path, TestContext.Current.CancellationToken);
+                    return $"{response.StatusCode}";
+                }
+                catch (HttpRequestException exception)
+                {
+                    return exception.Message;
+                }
+            },
+            seconds: 30,
+            source: path
+        );
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
+using Dcp.SystemTests.Support;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
@@ -18,14 +19,16 @@ internal sealed class WireClient : IDisposable
     private readonly ArrayBufferWriter<byte> _authResponse = new();
     private BackendLogin? _login;
     private Action<IBufferWriter<byte>>? _firstAuthResponse;
+    private Splitter? _splitter;
     private int _found;
 
     /// <summary>The received messages, in order.</summary>
     internal List<string> Received { get; } = [];
 
-    internal static async Task<WireClient> ConnectAsync(int port)
+    /// <param name="splitter">Splits all that the client sends; null to send it whole.</param>
+    internal static async Task<WireClient> ConnectAsync(int port, Splitter? splitter = null)
     {
-        WireClient client = new();
+        WireClient client = new() { _splitter = splitter };
         await client._socket.ConnectAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
         return client;
     }
@@ -65,7 +68,7 @@ internal sealed class WireClient : IDisposable
         {
             if (_socket.Available > 0 && !await ReceiveAsync(TestContext.Current.CancellationToken))
                 return false;
-            await Task.WhenAny(sending, Task.Delay(5, TestContext.Current.CancellationToken));
+            await Task.WhenAny(sending, Delay.PaceAsync(5));
         }
 
         return await sending >= 0 || await ReadUntilAsync(BackendCode.ReadyForQuery, int.MaxValue);
@@ -106,8 +109,7 @@ internal sealed class WireClient : IDisposable
     {
         try
         {
-            while (!bytes.IsEmpty)
-                bytes = bytes[await _socket.SendAsync(bytes, TestContext.Current.CancellationToken)..];
+            await (_splitter?.SendAsync(_socket, bytes) ?? Splitter.SendAsync(_socket, bytes, []));
             return 0;
         }
         catch (SocketException)

@@ -1,4 +1,5 @@
 using System.IO.Pipes;
+using Dcp.SystemTests.Support;
 using Dcp.Workload.Running.Workers;
 
 namespace Dcp.SystemTests.Workload;
@@ -27,7 +28,7 @@ internal sealed class InProcessLauncher(TimeSpan lag = default) : IWorkerLaunche
             Output = new StreamReader(_fromWorker);
             _worker = Task.Run(async () =>
             {
-                await Task.Delay(delay);
+                await Delay.ElapseAsync(delay);
                 await using (output)
                     await new WorkerProgram(input, output, TimeProvider.System).RunAsync();
             });

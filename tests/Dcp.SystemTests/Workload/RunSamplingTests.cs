@@ -1,3 +1,4 @@
+using Dcp.SystemTests.Support;
 using Dcp.Workload.Database;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
@@ -115,18 +116,18 @@ public sealed class RunSamplingTests : IAsyncLifetime
         );
         await watch.OpenAsync(Cancellation);
         await using NpgsqlCommand command = new(Last, watch);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
 
         // The first that is seen may be over already.
         HashSet<string> actual = [];
-        while (actual.Count <= count)
-        {
-            if (await command.ExecuteScalarAsync(Cancellation) is string moment)
-                actual.Add(moment);
-            Assert.False(limit.IsCancellationRequested, $"the sampler has looked {actual.Count} times");
-            await Task.Delay(20, CancellationToken.None);
-        }
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                if (await command.ExecuteScalarAsync(Cancellation) is string moment)
+                    actual.Add(moment);
+                return actual.Count > count;
+            },
+            () => $"{actual.Count} samples"
+        );
     }
 
     private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)

@@ -123,7 +123,7 @@ public sealed class FailoverLoad : IAsyncDisposable
 
             var remaining = TimeSpan.FromMilliseconds(pause) - (_clock.Elapsed - startedAt);
             if (remaining > TimeSpan.Zero)
-                await Task.Delay(remaining, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Delay.PaceAsync(remaining.TotalMilliseconds);
         }
 
         if (connection is not null)

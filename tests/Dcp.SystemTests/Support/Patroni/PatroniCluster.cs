@@ -12,7 +12,6 @@ namespace Dcp.SystemTests.Support.Patroni;
 public sealed class PatroniCluster : IAsyncDisposable
 {
     private static readonly string[] s_names = ["a", "b", "c"];
-    private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(3);
 
     private readonly GuardedProcess _etcd;
 
@@ -65,7 +64,7 @@ public sealed class PatroniCluster : IAsyncDisposable
         PatroniCluster? cluster = null;
         try
         {
-            await WaitUntilAsync("etcd answers", () => IsListeningAsync(client));
+            await WaitUntilAsync("etcd answers", () => Ports.IsListeningAsync(client));
             foreach (var (i, name) in s_names.Index())
                 hosts.Add(await PatroniHost.StartAsync(patroni!, name, $"127.0.0.{11 + i}", port, restPort, client));
             cluster = new PatroniCluster(store, [.. hosts], port, restPort);
@@ -150,32 +149,21 @@ public sealed class PatroniCluster : IAsyncDisposable
         await _etcd.DisposeAsync();
     }
 
-    internal static async Task WaitUntilAsync(string description, Func<Task<bool>> condition, Func<string>? log = null)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(s_startTimeout);
-        while (true)
-        {
-            try
+    internal static Task WaitUntilAsync(string description, Func<Task<bool>> condition, Func<string>? log = null) =>
+        Eventually.TrueAsync(
+            async () =>
             {
-                if (await condition())
-                    return;
-            }
-            catch (Exception e) when (e is NpgsqlException or SocketException or HttpRequestException)
-            {
-                // Not yet.
-            }
-
-            if (limit.IsCancellationRequested)
-                Assert.Fail($"It does not happen that {description}. {log?.Invoke()}");
-            await Task.Delay(100, CancellationToken.None);
-        }
-    }
-
-    private static async Task<bool> IsListeningAsync(int port)
-    {
-        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port), TestContext.Current.CancellationToken);
-        return true;
-    }
+                try
+                {
+                    return await condition();
+                }
+                catch (Exception e) when (e is NpgsqlException or SocketException or HttpRequestException)
+                {
+                    return false;
+                }
+            },
+            log,
+            seconds: 180,
+            source: description
+        );
 }
