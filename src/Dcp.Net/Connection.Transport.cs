@@ -121,7 +121,7 @@ public abstract partial class Connection
 
         Reactor.RunReady();
         _input.CloseWindow(Reactor.Blocks);
-        if (_receiveState == ReceiveState.On && _input.Length >= MaxUnreadBytes)
+        if (_receiveState == ReceiveState.On && _input.Length >= _unreadLimit)
             PauseReceiving();
     }
 
@@ -181,7 +181,7 @@ public abstract partial class Connection
 
     private void PauseReceiving()
     {
-        _receiveState = ReceiveState.Stopping;
+        (_receiveState, _unreadLimit) = (ReceiveState.Stopping, MaxUnreadBytes);
         StopReceive();
     }
 

@@ -41,6 +41,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     private InputBuffer _input;
     private OutputQueue _output;
     private EndPoint? _proxiedClient;
+    private int _unreadLimit = MaxUnreadBytes;
 
     /// <summary>
     /// The reactor that may use the connection; null while it moves to another one. Only the reactor that it leaves
@@ -93,6 +94,9 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>Output is waiting for a slow reader. Produce no more until the owner is called.</summary>
     public bool IsCongested { get; private set; }
 
+    /// <summary>Receiving has stopped until the owner consumes some of the input.</summary>
+    public bool IsReceivePaused => _receiveState == ReceiveState.Off && _input.Length > 0;
+
     private protected abstract EndPoint? PeerEndPoint { get; }
 
     /// <summary>The socket's peer is a load balancer that forwards the bytes of this client.</summary>
@@ -105,6 +109,16 @@ public abstract partial class Connection : IBufferWriter<byte>
         if (_receiveState == ReceiveState.Off && _input.Length < MaxUnreadBytes / 2)
             EnsureReceiving();
     }
+
+    /// <summary>Resumes receiving until about <paramref name="count"/> more bytes are waiting.</summary>
+    public void ReadAhead(int count)
+    {
+        _unreadLimit = _input.Length + count;
+        EnsureReceiving();
+    }
+
+    /// <summary>Asks the kernel about the connection; null if it is not a TCP socket.</summary>
+    public virtual TcpStatus? GetTcpStatus() => Interop.SocketDescriptor.GetTcpStatus(Descriptor);
 
     /// <summary>Puts bytes in front of <see cref="Input"/>, as if they had just arrived. They are copied.</summary>
     public void PrependInput(ReadOnlySpan<byte> bytes) => _input.Prepend(bytes, Reactor.Blocks);

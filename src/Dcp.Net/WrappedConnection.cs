@@ -47,6 +47,8 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     /// <summary>The input is read to its end before the output fails.</summary>
     private protected override bool ReadsAfterWriteFailure => false;
 
+    public override TcpStatus? GetTcpStatus() => Inner.GetTcpStatus();
+
     void IConnectionOwner.OnActivity(Connection connection) => Pump();
 
     /// <summary>

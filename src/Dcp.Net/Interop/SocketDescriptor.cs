@@ -11,6 +11,8 @@ internal static unsafe class SocketDescriptor
     private const int SoDomain = 39;
     private const int DomainUnix = 1;
     private const int DomainIp6 = 10;
+    private const int SolTcp = 6;
+    private const int TcpInfo = 11;
 
     /// <summary>
     /// Changes the blocking mode. It belongs to the socket, so the change applies to every process that has it.
@@ -30,6 +32,24 @@ internal static unsafe class SocketDescriptor
     {
         Libc.LingerOption linger = new() { On = 1 };
         _ = Libc.SetSocketOption(descriptor, Libc.SolSocket, Libc.SoLinger, &linger, (uint)sizeof(Libc.LingerOption));
+    }
+
+    internal static TcpStatus? GetTcpStatus(int descriptor)
+    {
+        // The beginning of struct tcp_info, and the offsets of its fields.
+        const int size = 60,
+            retransmits = 2,
+            lastDataReceived = 52,
+            lastAckReceived = 56;
+        var info = stackalloc byte[size];
+        uint length = size;
+        if (descriptor < 0 || Libc.GetSocketOption(descriptor, SolTcp, TcpInfo, info, &length) != 0)
+            return null;
+        return new TcpStatus(
+            info[retransmits],
+            TimeSpan.FromMilliseconds(*(uint*)(info + lastDataReceived)),
+            TimeSpan.FromMilliseconds(*(uint*)(info + lastAckReceived))
+        );
     }
 
     internal static AddressFamily GetFamily(int descriptor)

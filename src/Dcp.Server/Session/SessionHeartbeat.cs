@@ -10,6 +10,8 @@ internal static class SessionHeartbeat
 
     internal static void Run(ClientSession session)
     {
+        if (session.Lease.Server is { } server)
+            ServerLiveness.OnHeartbeat(session, server);
         if (session.Host.IsSuspended)
             return;
         var now = session.Reactor.Now;

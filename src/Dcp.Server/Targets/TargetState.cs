@@ -139,6 +139,9 @@ internal sealed class TargetState
     /// </summary>
     internal bool HidesTimeline { get; set; }
 
+    /// <summary>The TCP settings that the host is known to support; null until a login has shown that.</summary>
+    internal KeepAliveLevel? KeepAliveLevel { get; set; }
+
     /// <summary>The host's locality, if known.</summary>
     internal Locality? Locality { get; set; }
 

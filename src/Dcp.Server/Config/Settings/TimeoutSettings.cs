@@ -15,6 +15,10 @@ public sealed partial record PoolerSettings
     public TimeSpan ServerLifetime { get; init; }
     public TimeSpan ServerIdleTimeout { get; init; }
     public TimeSpan ServerConnectTimeout { get; init; }
+
+    /// <summary>Null for <c>auto</c>.</summary>
+    public TimeSpan? ServerKeepAliveTimeout { get; init; }
+
     public TimeSpan ServerLoginRetry { get; init; }
     public TimeSpan ClientLoginTimeout { get; init; }
     public TimeSpan ClientIdleTimeout { get; init; }
@@ -111,6 +115,15 @@ internal static class TimeoutSettings
             (s, v) => s with { ServerConnectTimeout = v },
             "Timeout for connecting and logging in to the database."
         ),
+        new TypedSetting<TimeSpan?>(
+            "server_keepalive_timeout = auto",
+            new AutoDurationKind(ValueKinds.WholeSeconds),
+            s => s.ServerKeepAliveTimeout,
+            (s, v) => s with { ServerKeepAliveTimeout = v },
+            "Time after which PostgreSQL releases the locks of a dead dcp host, and dcp gives up on a dead database "
+                + "host; at least 4. `auto` is 45, or 10 for the locks of a cluster node. 0 keeps the database's own "
+                + "TCP settings. See docs/running.md."
+        ).PerDatabase(),
         new TimeSetting(
             "server_login_retry = 15",
             s => s.ServerLoginRetry,

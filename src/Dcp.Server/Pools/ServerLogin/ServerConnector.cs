@@ -27,6 +27,7 @@ internal static class ServerConnector
     /// </summary>
     /// <param name="user">The user whose certificate is sent, if each user has one.</param>
     /// <param name="encryption">One of the encryptions from <see cref="ServerTls.GetEncryptionAttempts"/>.</param>
+    /// <param name="socket">Null for the settings that begin with tcp_.</param>
     internal static async Task<ServerConnectResult> OpenAsync(
         DatabaseRegistry registry,
         Reactor reactor,
@@ -34,7 +35,8 @@ internal static class ServerConnector
         EndPoint endPoint,
         string user,
         Encryption encryption,
-        TimeSpan timeout
+        TimeSpan timeout,
+        SocketSettings? socket = null
     )
     {
         SharedDeadline deadline = new(reactor.Clock, timeout);
@@ -48,7 +50,7 @@ internal static class ServerConnector
                 return NoCertificate(user, loaded.Problems);
         }
 
-        var result = await reactor.ConnectAsync(endPoint, SocketOptions.From(registry.Settings), timeout);
+        var result = await reactor.ConnectAsync(endPoint, socket ?? SocketOptions.From(registry.Settings), timeout);
         if (result.Connection is not { } connection)
         {
             var reason = ConnectError.Describe(result.Error, endPoint);

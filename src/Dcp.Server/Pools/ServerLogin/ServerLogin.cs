@@ -85,6 +85,32 @@ internal static partial class ServerLogin
         SharedDeadline deadline
     )
     {
+        var failure = await ServerKeepAlive.LogInAsync(server, targetState, deadline, () =>
+            ConnectAndLogInAsync(server, targetState, endPoint, credentials, encryption, deadline)
+        );
+        if (failure is not null)
+            return failure;
+        failure = await LoginSettings.LoadAsync(server, deadline.Remaining)
+            ? await LoadSchemaAsync(server)
+            : ConnectionFailed(CloseReason.ConnectQueryFailed);
+        if (failure is null)
+            await LocalityProbe.RunAsync(server, targetState, deadline.Remaining);
+        if (failure is null && !server.IsUsable)
+            failure = Unavailable(CloseReason.NotReadyAfterLogin);
+        if (failure is not null)
+            server.Connection!.Abort();
+        return failure;
+    }
+
+    private static async Task<ServerLoginFailure?> ConnectAndLogInAsync(
+        ServerConnection server,
+        TargetState targetState,
+        EndPoint endPoint,
+        ServerCredentials credentials,
+        Encryption encryption,
+        SharedDeadline deadline
+    )
+    {
         var target = targetState.Entry.Target;
         var result = await ServerConnector.OpenAsync(
             server.Pool.Set.Registry,
@@ -93,7 +119,8 @@ internal static partial class ServerLogin
             endPoint,
             server.Pool.User.Name,
             encryption,
-            deadline.Remaining
+            deadline.Remaining,
+            ServerKeepAlive.GetSocketSettings(server.Pool, endPoint)
         );
         if (result.CertificateError is { } certificateError)
             return Rejected(server, certificateError, result.Error!.Text) with
@@ -109,17 +136,7 @@ internal static partial class ServerLogin
                 ConnectError = result.ConnectError,
             };
         server.OnConnected(connection, target, endPoint, result.Tls);
-        var failure = await LogInAsync(server, credentials, deadline.Remaining)
-            ?? (
-                await LoginSettings.LoadAsync(server, deadline.Remaining)
-                    ? null
-                    : ConnectionFailed(CloseReason.ConnectQueryFailed)
-            )
-            ?? await LoadSchemaAsync(server);
-        if (failure is null)
-            await LocalityProbe.RunAsync(server, targetState, deadline.Remaining);
-        if (failure is null && !server.IsUsable)
-            failure = Unavailable(CloseReason.NotReadyAfterLogin);
+        var failure = await LogInAsync(server, credentials, deadline.Remaining);
         if (failure is not null)
             connection.Abort();
 
@@ -201,6 +218,7 @@ internal static partial class ServerLogin
                 new("user", server.Pool.User.Name),
                 new("database", server.Pool.Database.Config.DbName),
                 .. server.DedicatedStartup ?? GetStartupParameters(server.Pool),
+                .. ServerKeepAlive.GetParameters(server),
             ]
         );
         server.Connection!.Flush();
@@ -336,6 +354,7 @@ internal static partial class ServerLogin
                 : DescribeMissingPassword(server, failure);
         return new ServerLoginFailure(new PoolError(failure.SqlState, message, detail), !isTransient)
         {
+            IsFromServer = failure.ServerError is not null,
             MayDependOnEncryption =
                 failure is { ServerError: not null, IsAfterAuthentication: false }
                 && failure.SqlState != SqlState.CannotConnectNow,

@@ -23,6 +23,9 @@ internal sealed record ServerLoginFailure(PoolError Error, bool IsRejected, bool
     /// <summary>Each host with the reason why it accepted no connection; null if one did, or may.</summary>
     internal string? HostErrors { get; init; }
 
+    /// <summary>The host itself has sent the error.</summary>
+    internal bool IsFromServer { get; init; }
+
     /// <summary>A host of the database accepted a connection.</summary>
     internal bool AnyHostReached { get; init; }
 

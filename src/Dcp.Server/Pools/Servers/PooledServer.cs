@@ -62,6 +62,9 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// </summary>
     internal bool IsLagVerified { get; set; }
 
+    /// <summary>The TCP settings of its login; null if another process has logged in.</summary>
+    internal (KeepAliveLevel Level, TimeSpan Timeout)? KeepAlive { get; set; }
+
     /// <summary>The server has run queries of clients.</summary>
     internal bool HasServed { get; set; }
 

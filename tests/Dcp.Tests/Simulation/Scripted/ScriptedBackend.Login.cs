@@ -8,6 +8,8 @@ internal sealed partial class ScriptedBackend
 {
     private async Task<bool> LogInAsync()
     {
+        while (_database.IgnoresNewConnections && _connection.IsAlive)
+            await _signal.WaitAsync();
         if (await ScriptedStartup.ReadAsync(_connection, _signal, _assembler) is not { } packet)
             return false;
         if (packet.Kind == StartupKind.CancelRequest)

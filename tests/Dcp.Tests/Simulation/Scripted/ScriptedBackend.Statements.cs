@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
@@ -12,6 +13,13 @@ internal sealed partial class ScriptedBackend
     {
         _statements.Remove("");
         _parameters.BeginQuery();
+        if (sql == "SELECT pg_catalog.inet_client_port()")
+        {
+            WriteRow($"{(_database.IsBehindProxy ? 1 : ((IPEndPoint)_connection.RemoteEndPoint!).Port)}");
+            WriteReady();
+            return;
+        }
+
         _database.Queries.Add(sql);
         if (_database.Schema.GetRows(sql) is { } rows)
         {

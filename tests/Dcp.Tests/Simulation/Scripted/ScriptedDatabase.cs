@@ -55,6 +55,12 @@ internal sealed class ScriptedDatabase
 
     internal LoginBehaviour Behaviour { get; set; }
 
+    /// <summary>Sessions see a proxy's port instead of the pooler's.</summary>
+    internal bool IsBehindProxy { get; set; }
+
+    /// <summary>New connections get no response at all, not even to a request for encryption.</summary>
+    internal bool IgnoresNewConnections { get; set; }
+
     /// <summary>The error for every login.</summary>
     internal ErrorFields? Rejection { get; set; }
 

@@ -102,6 +102,14 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>Any node forwards a cancel request, but confirms it first, so it may hit a later query.</summary>
     internal bool ForwardsCancelRequests { get; } = isCockroach;
 
+    // Lost connections
+
+    /// <summary>A session that an administrator ends gets an error. Otherwise its connection just closes.</summary>
+    internal bool ReportsTermination { get; } = !isCockroach;
+
+    /// <summary>A schema change or the RELEASE of a savepoint may commit a transaction block before its end.</summary>
+    internal bool CommitsWithinBlocks { get; } = isCockroach;
+
     // Hosts
 
     /// <summary>One primary writes, and standbys follow its WAL and timelines. Otherwise all nodes are equal.</summary>
@@ -115,6 +123,9 @@ internal sealed class Dialect(bool isCockroach)
 
     /// <summary>A session can be serialized, and continued on another node.</summary>
     internal bool CanMigrateSessions { get; } = isCockroach;
+
+    /// <summary>The database takes hours to notice a dead client, unless the login sets shorter TCP timeouts.</summary>
+    internal bool NeedsKeepAliveSettings { get; } = !isCockroach;
 
     /// <summary>A node tells its region and zone, so that dcp can prefer the nearest.</summary>
     internal bool HasLocalities { get; } = isCockroach;

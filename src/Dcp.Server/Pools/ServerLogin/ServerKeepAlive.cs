@@ -1,0 +1,177 @@
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Applies server_keepalive_timeout, so that each end of a server notices when the other's host has died. Otherwise
+/// PostgreSQL keeps a dead dcp's locks for two hours.
+/// </summary>
+/// <remarks>
+/// The settings go in the startup packet. That needs no privilege, RESET returns to them, and the state probe does not
+/// list them. Keepalives do not fire while a response is unacknowledged, so tcp_user_timeout is needed too. It also
+/// ends a connection whose peer does not read, which <c>ServerLiveness</c> prevents. It cannot do so through a proxy's
+/// buffers, so by default only a direct connection gets that setting.
+/// </remarks>
+internal static class ServerKeepAlive
+{
+    private const int ProbeCount = 3;
+    private const string PortQuery = "SELECT pg_catalog.inet_client_port()";
+
+    private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(45);
+
+    /// <summary>The clients of a dead node are back on another one in seconds, and need their rows.</summary>
+    private static readonly TimeSpan s_clusterTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The timeout must be long enough for its probes, and short enough for the kernel's idle time.</summary>
+    private const int MinSeconds = ProbeCount + 1,
+        MaxSeconds = short.MaxValue;
+
+    /// <summary>The time after which the database is to give up on dcp; zero to leave that to the database.</summary>
+    internal static TimeSpan GetDatabaseTimeout(Pool pool, EndPoint? endPoint) =>
+        GetTimeout(pool, endPoint, pool.Set.Registry.Config.ClusterSize > 1 ? s_clusterTimeout : s_defaultTimeout);
+
+    /// <summary>The time after which dcp gives up on the database's host; zero to leave that to the kernel.</summary>
+    internal static TimeSpan GetOwnTimeout(Pool pool, EndPoint? endPoint) =>
+        GetTimeout(pool, endPoint, s_defaultTimeout);
+
+    /// <summary>The options of dcp's own socket. The settings that begin with tcp_ take precedence.</summary>
+    internal static SocketSettings GetSocketSettings(Pool pool, EndPoint endPoint)
+    {
+        var configured = SocketOptions.From(pool.Set.Registry.Settings);
+        var timeout = GetOwnTimeout(pool, endPoint);
+        if (
+            timeout == TimeSpan.Zero
+            || configured.KeepAliveCount > 0
+            || configured.KeepAliveIdle + configured.KeepAliveInterval > TimeSpan.Zero
+        )
+            return configured;
+        var (idle, interval) = Split(timeout);
+        return configured with
+        {
+            KeepAliveIdle = TimeSpan.FromSeconds(idle),
+            KeepAliveInterval = TimeSpan.FromSeconds(interval),
+            KeepAliveCount = ProbeCount,
+        };
+    }
+
+    /// <summary>
+    /// Logs in with as many of the settings as the host is known to support. If it turns out to support fewer, logs in
+    /// again.
+    /// </summary>
+    /// <param name="logIn">Connects, and logs in with <see cref="GetParameters"/>.</param>
+    internal static async Task<ServerLoginFailure?> LogInAsync(
+        ServerConnection server,
+        TargetState target,
+        SharedDeadline deadline,
+        Func<Task<ServerLoginFailure?>> logIn
+    )
+    {
+        var timeout = GetDatabaseTimeout(server.Pool, target.EndPoint);
+        var isAuto = server.Pool.Settings.ServerKeepAliveTimeout is null;
+        var level =
+            timeout == TimeSpan.Zero || !IsWanted(server) ? KeepAliveLevel.None
+            : target.KeepAliveLevel is KeepAliveLevel.Probes && !isAuto ? KeepAliveLevel.Full
+            : target.KeepAliveLevel ?? KeepAliveLevel.Full;
+        server.KeepAlive = (level, timeout);
+        var failure = await logIn();
+        if (level == KeepAliveLevel.None || (failure is not null && !MayBeCausedBySettings(failure)))
+            return failure;
+
+        if (failure is not null)
+        {
+            server.KeepAlive = (KeepAliveLevel.None, timeout);
+            var retryFailure = await logIn();
+            if (retryFailure is null)
+                Limit(server, target, KeepAliveLevel.None, $"it rejects the settings ({failure.Error.Message})");
+            return retryFailure;
+        }
+
+        if (!server.Dialect.NeedsKeepAliveSettings)
+            target.KeepAliveLevel = KeepAliveLevel.None;
+        if (!isAuto || target.KeepAliveLevel is not null)
+            return null;
+        var port = await ServerQuery.QueryAsync(server, PortQuery, deadline.Remaining);
+        if (server.IsUsable && port.FirstValue == $"{(server.Connection!.LocalEndPoint as IPEndPoint)?.Port}")
+        {
+            target.KeepAliveLevel = KeepAliveLevel.Full;
+            return null;
+        }
+
+        if (server.IsUsable)
+        {
+            Limit(server, target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
+            FrontendMessages.WriteTerminate(server.Connection!);
+        }
+
+        server.Connection!.Close();
+        server.KeepAlive = (KeepAliveLevel.Probes, timeout);
+        return await logIn();
+    }
+
+    /// <summary>The startup parameters for a server's login.</summary>
+    internal static IEnumerable<KeyValuePair<string, string>> GetParameters(ServerConnection server)
+    {
+        if (server.KeepAlive is not (var level, var timeout) || level == KeepAliveLevel.None)
+            yield break;
+        var (idle, interval) = Split(timeout);
+        yield return new("tcp_keepalives_idle", $"{idle}");
+        yield return new("tcp_keepalives_interval", $"{interval}");
+        yield return new("tcp_keepalives_count", $"{ProbeCount}");
+        if (level == KeepAliveLevel.Full)
+            yield return new("tcp_user_timeout", $"{(long)timeout.TotalMilliseconds}");
+    }
+
+    /// <summary>The database's tcp_user_timeout for a server; zero if dcp has set none.</summary>
+    internal static TimeSpan GetUserTimeout(ServerConnection server) =>
+        server.KeepAlive switch
+        {
+            // Another process has logged in, probably with the same configuration.
+            null => GetDatabaseTimeout(server.Pool, server.EndPoint),
+            (KeepAliveLevel.Full, var timeout) => timeout,
+            _ => TimeSpan.Zero,
+        };
+
+    /// <summary>A database on a loopback address dies with dcp, or is behind a local proxy.</summary>
+    private static TimeSpan GetTimeout(Pool pool, EndPoint? endPoint, TimeSpan auto) =>
+        (endPoint, pool.Settings.ServerKeepAliveTimeout) switch
+        {
+            (IPEndPoint ip, null) when !IPAddress.IsLoopback(ip.Address) => auto,
+            (IPEndPoint, { Ticks: > 0 } timeout) => TimeSpan.FromSeconds(
+                Math.Clamp(timeout.TotalSeconds, MinSeconds, MaxSeconds)
+            ),
+            _ => TimeSpan.Zero,
+        };
+
+    /// <summary>
+    /// Replication has wal_sender_timeout, and a listening server holds no locks. Startup parameters would override
+    /// the entry's own options.
+    /// </summary>
+    private static bool IsWanted(ServerConnection server) =>
+        server is { DedicatedStartup: null, Dialect.NeedsKeepAliveSettings: true }
+        && server.Pool.Database.Config.Options?.Contains("tcp_", StringComparison.OrdinalIgnoreCase) != true;
+
+    /// <summary>A wrong password must not be tried twice, because it may lock the account.</summary>
+    private static bool MayBeCausedBySettings(ServerLoginFailure failure) =>
+        failure is { IsRejected: true, IsFromServer: true }
+        && failure.Error.SqlState is not (['2', '8', ..] or SqlState.InvalidCatalogName);
+
+    private static void Limit(ServerConnection server, TargetState target, KeepAliveLevel level, string reason)
+    {
+        if (target.KeepAliveLevel != level)
+            server.Pool.Set.Log.Note(
+                $"{target.Entry.Target} may keep locks beyond server_keepalive_timeout if dcp's host dies: {reason}"
+            );
+        target.KeepAliveLevel = level;
+    }
+
+    /// <summary>The idle time and the interval, in seconds, with which the last probe fails at the timeout.</summary>
+    private static (int Idle, int Interval) Split(TimeSpan timeout)
+    {
+        var seconds = (int)timeout.TotalSeconds;
+        var interval = Math.Max(1, seconds / (ProbeCount + 2));
+        return (seconds - (ProbeCount * interval), interval);
+    }
+}

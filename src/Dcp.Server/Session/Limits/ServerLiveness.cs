@@ -1,0 +1,54 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// The part of server_keepalive_timeout that keepalives cannot do, because data is waiting in one direction. See
+/// <see cref="ServerKeepAlive"/>. On the session's reactor.
+/// </summary>
+internal static class ServerLiveness
+{
+    /// <summary>The most that dcp buffers for a client that does not read.</summary>
+    private const int MaxReadAhead = 64 << 20;
+
+    /// <summary>Linux reopens a window when a sixteenth of the receive buffer is free, and that has up to 32 MB.</summary>
+    private const int MaxBytesToOpenWindow = 3 << 20;
+
+    /// <summary>Fewer retransmissions may be ordinary packet loss.</summary>
+    private const int MinRetransmits = 3;
+
+    private static readonly CloseReason s_hostDead = CloseReason.FromMessage("server_keepalive_timeout");
+
+    internal static void OnHeartbeat(ClientSession session, ServerConnection server)
+    {
+        if (server.Connection is not { IsAlive: true } connection)
+            return;
+        if (connection.IsReceivePaused)
+            KeepWindowOpen(server);
+        else if (session.Activity == Activity.Query && IsHostDead(session, server))
+            server.Abort(s_hostDead);
+    }
+
+    /// <summary>
+    /// The database would end a connection whose receive window stays closed. So dcp reads a little for a slow client,
+    /// until the kernel has received something again.
+    /// </summary>
+    private static void KeepWindowOpen(ServerConnection server)
+    {
+        var (connection, timeout) = (server.Connection!, ServerKeepAlive.GetUserTimeout(server));
+        if (
+            timeout > TimeSpan.Zero
+            && connection.Input.Length < MaxReadAhead
+            && connection.GetTcpStatus()?.SinceData >= timeout / 2
+        )
+            connection.ReadAhead((int)(MaxBytesToOpenWindow * (SessionSet.HeartbeatInterval / (timeout * 0.4))));
+    }
+
+    /// <summary>The host has not acknowledged a request. One that is only busy still does.</summary>
+    private static bool IsHostDead(ClientSession session, ServerConnection server) =>
+        ServerKeepAlive.GetOwnTimeout(server.Pool, server.EndPoint) is { Ticks: > 0 } timeout
+        && session.Reactor.Elapsed(session.ActiveSince, session.Reactor.Now) >= timeout
+        && server.Connection!.GetTcpStatus() is { Retransmits: >= MinRetransmits } status
+        && status.SinceAck >= timeout;
+}

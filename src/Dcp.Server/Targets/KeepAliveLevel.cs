@@ -1,0 +1,13 @@
+namespace Dcp.Server.Targets;
+
+/// <summary>The TCP settings that dcp sends to a database when it logs in.</summary>
+internal enum KeepAliveLevel : byte
+{
+    None,
+
+    /// <summary>The three tcp_keepalives settings.</summary>
+    Probes,
+
+    /// <summary>Those and tcp_user_timeout.</summary>
+    Full,
+}

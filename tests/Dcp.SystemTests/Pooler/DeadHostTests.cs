@@ -1,0 +1,166 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Pooler;
+
+/// <summary>server_keepalive_timeout with the real kernel and database.</summary>
+public sealed class DeadHostTests(PostgresFixture postgres)
+{
+    private const string Settings =
+        "select concat_ws(' ', current_setting('tcp_keepalives_idle'), current_setting('tcp_keepalives_interval'), "
+        + "current_setting('tcp_keepalives_count'), current_setting('tcp_user_timeout'))";
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Both_ends_give_up_on_a_dead_host_whether_or_not_data_is_in_flight()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using CuttableRelay relay = new(postgres.Port);
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig($"host=127.0.0.1 port={relay.Port}"));
+        await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
+        await using var idle = await pooler.ConnectAsync(database, Users.Trust);
+        await using var running = await pooler.ConnectAsync(database, Users.Trust);
+        await direct.ExecuteAsync("select pg_advisory_lock(3)");
+        await idle.ExecuteAsync("begin; select pg_advisory_xact_lock(1)");
+        await running.ExecuteAsync("begin; select pg_advisory_xact_lock(2)");
+        var awaitingResponse = running.ExecuteAsync("select pg_advisory_xact_lock(3)");
+        await direct.WaitUntilWaitingForLockAsync(database);
+
+        relay.Cut();
+        await direct.ExecuteAsync("select pg_advisory_unlock(3)");
+        var unacknowledged = idle.ExecuteAsync("select 1");
+
+        await direct.ExecuteAsync("select pg_advisory_lock(1), pg_advisory_lock(2)");
+        await Assert.ThrowsAsync<PostgresException>(() => awaitingResponse);
+        await Assert.ThrowsAsync<PostgresException>(() => unacknowledged);
+    }
+
+    [Fact]
+    public async Task A_client_may_stop_reading_for_longer_than_the_timeout()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var pooler = await DcpProcess.StartAsync(CreateConfig($"host=127.0.0.1 port={postgres.Port}"));
+        await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
+        await using var client = await pooler.ConnectAsync(database, Users.Trust);
+        await using NpgsqlCommand command = new("select repeat('x', 100000) from generate_series(1, 1000)", client);
+        await using var reader = await command.ExecuteReaderAsync(Token);
+
+        await Eventually.EqualAsync("0", () =>
+            direct.ScalarAsync(
+                $"select count(*) from pg_stat_activity where datname = '{database}' and query like 'select repeat%' "
+                    + "and query_start > now() - interval '7 s'"
+            )
+        );
+
+        var rows = 0;
+        while (await reader.ReadAsync(Token))
+            rows++;
+        Assert.Equal(1000, rows);
+    }
+
+    [Fact]
+    public async Task The_settings_are_defaults_of_the_session_and_belong_to_no_client()
+    {
+        var config = CreateConfig($"host=127.0.0.1 port={postgres.Port} pool_size=1");
+        config.Settings["server_keepalive_timeout"] = "45";
+        config.Databases["local"] = $"host={postgres.Server.SocketDirectory} port={postgres.Port} dbname=app";
+        await using var pooler = await DcpProcess.StartAsync(config);
+        await using var one = await pooler.ConnectAsync("app", Users.Trust);
+        await using var two = await pooler.ConnectAsync("app", Users.Trust);
+        await using var local = await pooler.ConnectAsync("local", Users.Trust);
+        const string ours = "18 9 3 45000";
+
+        // The computed name makes dcp query all settings.
+        await one.ExecuteAsync("select set_config('tcp_keepalives_' || lower('IDLE'), '99', false)");
+        Assert.Equal(ours, await two.ScalarAsync(Settings));
+        Assert.Equal("99 9 3 45000", await one.ScalarAsync(Settings));
+        Assert.Equal(
+            "tcp_keepalives_idle",
+            await one.ScalarAsync(
+                "select string_agg(name, ',') from pg_settings where name like 'tcp%' and source = 'session'"
+            )
+        );
+        await one.ExecuteAsync("reset all");
+        Assert.Equal(ours, await one.ScalarAsync(Settings));
+        await one.ExecuteAsync("discard all");
+        Assert.Equal(ours, await one.ScalarAsync(Settings));
+        Assert.Equal("0 0 0 0", await local.ScalarAsync(Settings));
+    }
+
+    private PoolerConfig CreateConfig(string entry)
+    {
+        var config = PoolerConfig.For(postgres.Server, ("server_keepalive_timeout", 4));
+        config.Databases["*"] = entry;
+        return config;
+    }
+
+    /// <summary>A relay whose sockets can be made to drop all packets, so that it is a dead host to both ends.</summary>
+    private sealed class CuttableRelay : IAsyncDisposable
+    {
+        private const int SolSocket = 1,
+            SoAttachFilter = 26;
+
+        private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+        private readonly CancellationTokenSource _stop = new();
+        private readonly List<Socket> _sockets = [];
+        private readonly List<Task> _copies = [];
+        private readonly Task _accepting;
+
+        internal CuttableRelay(int databasePort)
+        {
+            _listener.Start();
+            _accepting = AcceptAsync(databasePort);
+        }
+
+        internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
+        internal void Cut()
+        {
+            // A socket filter of one instruction, BPF_RET with the length 0, in a struct sock_fprog.
+            var filter = GC.AllocateArray<long>(1, pinned: true);
+            filter[0] = 6;
+            long[] program = [1, Marshal.UnsafeAddrOfPinnedArrayElement(filter, 0)];
+            lock (_sockets)
+            {
+                foreach (var socket in _sockets)
+                    socket.SetRawSocketOption(SolSocket, SoAttachFilter, MemoryMarshal.AsBytes(program.AsSpan()));
+            }
+
+            GC.KeepAlive(filter);
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await _stop.CancelAsync();
+            await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(_copies).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _sockets.ForEach(socket => socket.Dispose());
+            _listener.Dispose();
+            _stop.Dispose();
+        }
+
+        private async Task AcceptAsync(int databasePort)
+        {
+            while (true)
+            {
+                var front = await _listener.AcceptSocketAsync(_stop.Token);
+                Socket back = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                lock (_sockets)
+                    _sockets.AddRange([front, back]);
+                await back.ConnectAsync(IPAddress.Loopback, databasePort, _stop.Token);
+                _copies.AddRange([CopyAsync(front, back), CopyAsync(back, front)]);
+            }
+        }
+
+        private async Task CopyAsync(Socket from, Socket to)
+        {
+            await using NetworkStream source = new(from),
+                destination = new(to);
+            await source.CopyToAsync(destination, _stop.Token);
+        }
+    }
+}

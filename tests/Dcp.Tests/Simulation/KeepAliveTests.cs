@@ -1,0 +1,78 @@
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>The TCP settings that dcp sends at a login, so that the database notices when dcp's host dies.</summary>
+public sealed class KeepAliveTests
+{
+    private const string Untouched = "0 0 0 0";
+
+    [Theory]
+    [InlineData("", "", "18 9 3 45000")]
+    [InlineData("server_keepalive_timeout = 10", "", "4 2 3 10000")]
+    [InlineData("server_keepalive_timeout = 1", "", "1 1 3 4000")]
+    [InlineData("server_keepalive_timeout = 0", "", Untouched)]
+    [InlineData("", "server_keepalive_timeout=2min", "48 24 3 120000")]
+    [InlineData("", "flavor=cockroachdb check=none", Untouched)]
+    public async Task The_timeout_becomes_the_defaults_of_the_session(string setting, string entry, string expected)
+    {
+        await using var world = World.Start(
+            new WorldOptions { Settings = setting, Databases = $"app = host=10.0.0.1 {entry}" }
+        );
+        var client = world.Login();
+
+        Assert.Equal(expected, Show(client));
+        client.Execute("reset all");
+        Assert.Equal(expected, Show(client));
+        Assert.Equal(1, world.Database.LoginCount);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_host_that_rejects_the_settings_gets_them_only_once()
+    {
+        await using var world = World.Start();
+        world.Database.Defaults.Remove("tcp_user_timeout");
+
+        world.OccupyServers(2);
+
+        Assert.Equal("0", world.Login().Execute("show tcp_keepalives_idle").Row);
+        Assert.Equal(3, world.Database.LoginCount);
+        Assert.Equal(1, world.Log.Count("it rejects the settings"));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("", "18 9 3 0", 3)]
+    [InlineData("server_keepalive_timeout = 45", "18 9 3 45000", 2)]
+    public async Task By_default_a_host_behind_a_proxy_gets_only_keepalives(string setting, string expected, int logins)
+    {
+        await using var world = World.Start(setting);
+        world.Database.IsBehindProxy = true;
+
+        world.OccupyServers(2);
+
+        Assert.Equal(expected, Show(world.Login()));
+        Assert.Equal(logins, world.Database.LoginCount);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_wrong_password_is_not_tried_twice()
+    {
+        await using var world = World.Start();
+        world.Database.Rejection = ErrorFields.Fatal(SqlState.InvalidPassword, "wrong password");
+
+        Assert.NotNull(world.BeginLogin().Fatal);
+
+        Assert.Equal(1, world.Database.LoginCount);
+        world.AssertClean();
+    }
+
+    private static string Show(SimClient client) =>
+        string.Join(
+            ' ',
+            from name in new[] { "keepalives_idle", "keepalives_interval", "keepalives_count", "user_timeout" }
+            select client.Execute($"show tcp_{name}").Row
+        );
+}
