@@ -38,6 +38,9 @@ internal sealed class ClientStatement(
 
     internal ParseDependencies Dependencies { get; set; }
 
+    /// <summary>The settings at the client's Parse; null if another process has received that.</summary>
+    internal ParseSettings? OriginalSettings { get; init; }
+
     /// <summary>The settings that give the text its meaning; null if another process has prepared it.</summary>
     internal ParseSettings? ParseSettings { get; set; }
 

@@ -41,6 +41,7 @@ internal sealed class ParseSettings
     /// <summary>The settings that matter for a text with this dependency.</summary>
     internal static uint GetMask(ParseDependencies dependencies) =>
         ((dependencies & ParseDependencies.Encoding) != 0 ? s_encodingMask : 0)
+        | ((dependencies & ParseDependencies.Names) != 0 ? s_searchPathMask : 0)
         | ((dependencies & ParseDependencies.Nulls) != 0 ? s_nullsMask : 0)
         | ((dependencies & ParseDependencies.Literals) != 0 ? s_literalsMask : 0);
 
@@ -66,12 +67,14 @@ internal sealed class ParseSettings
         return mask;
     }
 
+    internal bool HasOtherSearchPath(ParseSettings other) => (GetDifferenceMask(other) & s_searchPathMask) != 0;
+
     /// <summary>
     /// The settings that hold for a statement after it has run with <paramref name="current"/>. PostgreSQL analyzes it
     /// again if search_path has changed.
     /// </summary>
     internal ParseSettings AfterRunWith(ParseSettings current) =>
-        (GetDifferenceMask(current) & s_searchPathMask) == 0
+        !HasOtherSearchPath(current)
             ? this
             : new ParseSettings([.. _values.Select((value, i) => Has(s_lexicalMask, i) ? value : current._values[i])]);
 

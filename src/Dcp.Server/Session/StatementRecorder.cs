@@ -20,16 +20,17 @@ internal static class StatementRecorder
         bool isBound = false
     )
     {
-        session.StateTracker?.Record(analysis, sql, bind, isBound);
-        if (analysis.Details is null && analysis.AllEffects == StateEffects.None)
-            return;
+        var hasEffects = analysis.Details is not null || analysis.AllEffects != StateEffects.None;
+        if (hasEffects)
+            session.StartupDefaults?.OnStatement(
+                analysis,
+                isAlone: !isBound && session.Lease.IsIntercepting,
+                server.Dialect
+            );
 
-        session.StartupDefaults?.OnStatement(
-            analysis,
-            isAlone: !isBound && session.Lease.IsIntercepting,
-            server.Dialect
-        );
-        if (server.Replies.IsIgnoringRequests)
+        // This comes second, because only the tracker sees that a set_config with a bound NULL is a RESET.
+        session.StateTracker?.Record(analysis, sql, bind, isBound);
+        if (!hasEffects || server.Replies.IsIgnoringRequests)
             return;
 
         // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.

@@ -57,26 +57,15 @@ internal sealed record SqlPreparedStatement(
     /// <summary>The PREPARE for a name in a query with several statements, or null.</summary>
     internal static string? ExtractPrepare(string sql, string name)
     {
-        var bytes = Encoding.UTF8.GetBytes(sql);
-        SqlLexer lexer = new(bytes);
-        string? found = null;
-        var count = 0;
-        while (lexer.Read())
-        {
-            if (lexer.Kind == SqlTokenKind.Semicolon)
-                continue;
-            var start = lexer.TokenStart;
-            var isMatch = lexer.Is("prepare"u8) && lexer.Read() && lexer.IsName && TruncateName(lexer.Name) == name;
-            lexer.SkipStatement();
-            count++;
-            // If one query prepares a name twice, with a DEALLOCATE in between, the last PREPARE counts.
-            if (isMatch)
-                found = Encoding.UTF8.GetString(bytes.AsSpan(start..lexer.TokenStart)).Trim();
-        }
+        var (found, count) = FindPrepares(sql, name);
 
-        // A query with nothing else stays as it is, for pg_prepared_statements.
-        return found is not null && count == 1 ? sql : found;
+        // A query with nothing else stays as it is, for pg_prepared_statements. If one prepares a name twice, with a
+        // DEALLOCATE in between, the last PREPARE counts.
+        return found.Count == 1 && count == 1 ? sql : found.LastOrDefault();
     }
+
+    /// <summary>If such a query has failed, it is unknown which PREPARE counts.</summary>
+    internal static bool PreparesTwice(string sql, string name) => FindPrepares(sql, name).Found.Count > 1;
 
     internal bool HasScope(KeyValuePair<string, string>[] other)
     {
@@ -87,6 +76,28 @@ internal sealed record SqlPreparedStatement(
         }
 
         return Scope.Length == other.Length;
+    }
+
+    /// <summary>Each PREPARE of a name in a query, and the number of all its statements.</summary>
+    private static (List<string> Found, int Count) FindPrepares(string sql, string name)
+    {
+        var bytes = Encoding.UTF8.GetBytes(sql);
+        SqlLexer lexer = new(bytes);
+        List<string> found = [];
+        var count = 0;
+        while (lexer.Read())
+        {
+            if (lexer.Kind == SqlTokenKind.Semicolon)
+                continue;
+            var start = lexer.TokenStart;
+            var isMatch = lexer.Is("prepare"u8) && lexer.Read() && lexer.IsName && TruncateName(lexer.Name) == name;
+            lexer.SkipStatement();
+            count++;
+            if (isMatch)
+                found.Add(Encoding.UTF8.GetString(bytes.AsSpan(start..lexer.TokenStart)).Trim());
+        }
+
+        return (found, count);
     }
 
     /// <summary>

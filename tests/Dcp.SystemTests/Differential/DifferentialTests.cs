@@ -41,6 +41,24 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     public async Task The_fake_CockroachDB_responds_as_on_direct_connections(string version, string entry) =>
         await RunAsync(await servers.GetAsync(null), new Profile(version) { Cockroach = version, Entry = entry });
 
+    [Theory]
+    [InlineData("moves")]
+    [InlineData("reads")]
+    [InlineData("session")]
+    public async Task Rare_sequences_get_the_responses_of_direct_connections(string profile)
+    {
+        await using SequenceEnvironment environment = new(
+            await servers.GetAsync(null),
+            Profile.All.Single(one => one.Name == profile)
+        );
+        await environment.StartAsync();
+        Assert.All(RegressionSequences.For(profile), sequence =>
+        {
+            if (environment.Run(sequence) is { } difference)
+                Assert.Fail(difference.ToString());
+        });
+    }
+
     private async Task RunAsync(PostgresServer server, Profile profile)
     {
         await using (var admin = await server.ConnectAsync("postgres", Users.Admin))

@@ -89,6 +89,8 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
     private SequenceFocus ForPostgres(Random random, Profile profile) =>
         random.Next(100) switch
         {
+            // dcp rejects advisory locks and WITH HOLD cursors in a read-only transaction on a standby.
+            < 12 when profile.HasStandby && Settings.Contains(Setting.ReadOnly) => this,
             < 12 => With(Features.Pins),
             < 15 => With(Features.SchemaChanges),
             < 18 => With(Features.Conflicts),

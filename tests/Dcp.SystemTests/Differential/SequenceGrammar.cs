@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Differential;
 
 /// <summary>Random sequences: the clients, the operator, and the messages in which statements are sent.</summary>
-internal sealed class SequenceGrammar
+internal sealed partial class SequenceGrammar
 {
     /// <summary>The name of a prepared RESET, which must end its batch whenever it runs.</summary>
     private const string ResetName = "r";
@@ -40,6 +41,12 @@ internal sealed class SequenceGrammar
     private readonly SequenceFocus _theme;
     private readonly StatementGrammar _statements;
     private readonly Dictionary<(char Client, string Name), Statement> _parsed = [];
+
+    /// <summary>The clients that have prepared a statement on the table that a temporary one would hide.</summary>
+    private readonly HashSet<char> _havePreparedItem = [];
+
+    /// <summary>The clients that may have written or called a function since their last INSERT of an order.</summary>
+    private readonly HashSet<char> _mayHaveWritten = [];
 
     private SequenceGrammar(int seed, Profile profile)
     {
@@ -99,7 +106,10 @@ internal sealed class SequenceGrammar
     private Step.Connect Connect(char client)
     {
         var setting = Pick(_theme.Settings);
-        if (!_theme.Has(Features.Startup) || setting == Setting.SessionUser)
+
+        // A client is disconnected if its session user may not take the role that a RESET restores.
+        var isOfUser = setting == Setting.SessionUser || setting == Setting.Role;
+        if (!_theme.Has(Features.Startup) || (isOfUser && _theme.Settings.Contains(Setting.SessionUser)))
             return new(client);
 
         return _random.Next(6) switch
@@ -116,11 +126,14 @@ internal sealed class SequenceGrammar
         };
     }
 
-    /// <summary>The manual promises a value directly after the INSERT, and later allows an error.</summary>
+    /// <summary>
+    /// The manual promises a value directly after the INSERT. Later it allows an error, and after another write a wrong
+    /// value.
+    /// </summary>
     private Step.SendPipelines LastValue(char client)
     {
         Statement read = Pick("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
-        return _random.Next(3) == 0
+        return !_mayHaveWritten.Remove(client) && _random.Next(3) == 0
             ? new(client, new Pipeline(AsSingleMessage(read)) { AllowedError = "55000" })
             : new(
                 client,
@@ -135,7 +148,7 @@ internal sealed class SequenceGrammar
         List<Message> messages = [];
         for (var i = 0; i < count; i++)
         {
-            var message = NextMessage(client);
+            var message = Admit(client, NextMessage(client));
             if (i > 0 && _random.Next(3) == 0)
                 messages.Add(_random.Next(4) > 0 ? new Message.Sync() : new Message.Flush());
 
@@ -144,15 +157,6 @@ internal sealed class SequenceGrammar
             );
         }
 
-        // Until it is in sync again after a failed COPY, dcp cannot restore a startup parameter after a RESET.
-        if (messages.FindIndex(message => message is Message.Run { Statement.CopyData: not null }) is >= 0 and var copy)
-            messages =
-            [
-                .. messages.Where(
-                    (message, position) => position <= copy || !message.Statements.Any(one => one.Resets)
-                ),
-            ];
-
         var cuts = _theme.Has(Features.Cuts) ? _random.Next(3) : 0;
         return new([.. messages])
         {
@@ -160,6 +164,35 @@ internal sealed class SequenceGrammar
             SplitPoints = [.. Enumerable.Range(0, cuts).Select(_ => _random.Next(Pick(12, 100_000)))],
         };
     }
+
+    /// <summary>
+    /// Replaces the creation of a temporary table that may or may not hide the table of a prepared statement. Even
+    /// between two direct connections, that depends on whether the session has had one before.
+    /// </summary>
+    private Message Admit(char client, Message message)
+    {
+        string[] texts = [.. message.Statements.Select(one => one.Sql)];
+        if (texts.Any(sql => MayWrite().IsMatch(sql)))
+            _mayHaveWritten.Add(client);
+
+        var preparesItem = message switch
+        {
+            Message.Parse parse => parse.Statement.Sql.EndsWith(" item", StringComparison.Ordinal),
+            Message.Run { Name.Length: > 0 } run => run.Statement.Sql.EndsWith(" item", StringComparison.Ordinal),
+            _ => texts.Any(sql => PreparesItem().IsMatch(sql)),
+        };
+        if (preparesItem)
+            _havePreparedItem.Add(client);
+
+        var creates = texts.Any(sql => sql.StartsWith("create temp", StringComparison.Ordinal));
+        return creates && _havePreparedItem.Contains(client) ? AsSingleMessage(_statements.NextRead()) : message;
+    }
+
+    [GeneratedRegex(@"^(call|do|copy|insert|execute|select public)\b")]
+    private static partial Regex MayWrite();
+
+    [GeneratedRegex("^prepare .* item$")]
+    private static partial Regex PreparesItem();
 
     /// <summary>If PostgreSQL 18 runs a Query inside a batch, the next one fails with an internal error.</summary>
     private Message InBatch(Message.Query query) =>

@@ -48,7 +48,11 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
         var isLocal = Pick("false", "false", "true");
         var roll = random.Next(12);
 
-        // After another client's temporary table, no function can set temp_buffers, and set_config is one.
+        // After another client's temporary table, only a move to another server connection lets temp_buffers change.
+        if (name == Setting.TempBuffers.Name && profile.IsSessionPooling)
+            return NextRead();
+
+        // No function can do that, and set_config is one.
         return (roll is >= 5 and <= 8 && name == Setting.TempBuffers.Name ? 9 : roll) switch
         {
             0 or 1 => $"set local {name} = {literal}",
@@ -74,7 +78,11 @@ internal sealed class StatementGrammar(Random random, SequenceFocus theme, Profi
             "rollback",
             "savepoint here",
             "rollback to here",
-            Pick("release here", "begin read only", profile.Cockroach is null ? "commit and chain" : "commit")
+            Pick(
+                "release here",
+                profile.HasStandby && theme.Has(Features.Pins) ? "begin" : "begin read only",
+                profile.Cockroach is null ? "commit and chain" : "commit"
+            )
         );
 
     private Statement NextError() =>

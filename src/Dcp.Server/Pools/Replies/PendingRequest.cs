@@ -42,7 +42,8 @@ internal record struct PendingRequest
     internal long UnnamedVersion { get; init; }
 
     /// <summary>
-    /// The request may deallocate statements (DISCARD ALL, DEALLOCATE). Later requests have to wait for its result.
+    /// The request may deallocate statements (DISCARD ALL, DEALLOCATE), or show that SQL has taken a name. Later
+    /// requests have to wait for its result.
     /// </summary>
     internal bool MayDeallocate { get; init; }
 

@@ -24,11 +24,16 @@ internal abstract class ResponseRewriter
     /// <summary>Sends the error unchanged.</summary>
     protected static bool ForwardError(Connection client, ReadOnlySpan<byte> body)
     {
+        Write(client, BackendCode.ErrorResponse, body);
+        return true;
+    }
+
+    protected static void Write(Connection client, BackendCode code, ReadOnlySpan<byte> body)
+    {
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
-        header[0] = (byte)BackendCode.ErrorResponse;
+        header[0] = (byte)code;
         BinaryPrimitives.WriteInt32BigEndian(header[1..], 4 + body.Length);
         client.Write(header);
         client.Write(body);
-        return true;
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
 using Dcp.Wire;
 
@@ -50,10 +51,16 @@ internal sealed class RejectedRequest : ResponseRewriter
     }
 
     /// <summary>Replaces a Bind or Describe with a Bind of a statement that no server has.</summary>
-    internal static void SendBind(ServerConnection server, ErrorFields rejection)
+    internal static void SendBind(
+        ServerConnection server,
+        ErrorFields rejection,
+        FrontendCode type = FrontendCode.Bind,
+        ClientStatement? statement = null
+    )
     {
         FrontendMessages.WriteBind(server.Connection!, "", "PGBOUNCER_refused", [], [], []);
-        RecordSent(server, Request.Bind, new RejectedRequest(rejection, SqlState.InvalidStatementName));
+        RejectedRequest rewriter = new(rejection, SqlState.InvalidStatementName);
+        RecordSent(server, Request.Bind, FailedDescribe.For(type, statement, rewriter));
     }
 
     internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
@@ -85,6 +92,6 @@ internal sealed class RejectedRequest : ResponseRewriter
         return isMissing ? session.SqlPrepared.Find(name)?.Error : null;
     }
 
-    private static void RecordSent(ServerConnection server, Request request, RejectedRequest rewriter) =>
+    private static void RecordSent(ServerConnection server, Request request, ResponseRewriter? rewriter) =>
         server.Replies.OnSent(new PendingRequest { Request = request, ResponseRewriter = rewriter });
 }

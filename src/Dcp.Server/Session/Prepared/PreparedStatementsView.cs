@@ -39,14 +39,14 @@ internal static class PreparedStatementsView
         CloseAll(server, aliases);
         var error = await ServerQuery.SyncAsync(server);
         var aliased = error is null ? aliases.RegisterAll(server) : [];
-        if (error is null && await PrepareAliasesAsync(server, aliased) is not null)
+        if (error is null && await PrepareAliasesAsync(session, server, aliased) is not null)
         {
             // A statement that can no longer be prepared, for example because its table is gone, must not hide the
             // others.
             foreach (var statement in aliased)
             {
                 if (server.CanRunQuery)
-                    await PrepareAliasesAsync(server, [statement]);
+                    await PrepareAliasesAsync(session, server, [statement]);
             }
         }
 
@@ -70,7 +70,7 @@ internal static class PreparedStatementsView
         )
             return;
         CloseAll(server, aliases);
-        Prepare(server, aliases.RegisterAll(server));
+        Prepare(session, server, aliases.RegisterAll(server));
         aliases.ViewState = StatementViewState.InUse;
     }
 
@@ -82,16 +82,14 @@ internal static class PreparedStatementsView
     }
 
     /// <summary>Prepares the statements under the client's names, up to the first that fails.</summary>
-    private static void Prepare(ServerConnection server, IEnumerable<ClientStatement> statements)
+    private static void Prepare(ClientSession session, ServerConnection server, IEnumerable<ClientStatement> statements)
     {
         foreach (var clientStatement in statements)
-        {
-            FrontendMessages.WriteParse(server.Connection!, clientStatement.Name, clientStatement.Statement.Body);
-            server.Replies.OnSent(new PendingRequest { Request = Request.Parse, IsInternal = true });
-        }
+            session.Statements!.GetPreparer(server).ParseAlias(clientStatement);
     }
 
     private static async Task<ErrorFields?> PrepareAliasesAsync(
+        ClientSession session,
         ServerConnection server,
         IReadOnlyCollection<ClientStatement> statements
     )
@@ -100,7 +98,7 @@ internal static class PreparedStatementsView
         var isInBlock = server.Replies.Status != TransactionStatus.Idle;
         if (isInBlock && await ServerQuery.RunAsync(server, "SAVEPOINT dcp_view") is { } savepointError)
             return savepointError;
-        Prepare(server, statements);
+        Prepare(session, server, statements);
         var error = await ServerQuery.SyncAsync(server);
         if (!isInBlock || !server.CanRunQuery)
             return error;

@@ -73,14 +73,13 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
                 continue;
             Register(server, reference.Name);
             session.Counters.ServerParses++;
-            var settingsOverride = reference.IsPrepare
-                ? null
-                : session.Statements!.GetPreparer(server).ApplyParseSettings(clientStatement);
-            StatementHeader.WriteParse(
-                server.Connection!,
-                reference.Name,
-                reference.IsPrepare ? Statement.Duplicate.Body : clientStatement.Statement.Body
-            );
+            if (!reference.IsPrepare)
+            {
+                session.Statements!.GetPreparer(server).ParseAlias(clientStatement, rewriter);
+                continue;
+            }
+
+            StatementHeader.WriteParse(server.Connection!, reference.Name, Statement.Duplicate.Body);
             server.Replies.OnSent(
                 new PendingRequest
                 {
@@ -89,7 +88,6 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
                     ResponseRewriter = rewriter,
                 }
             );
-            settingsOverride?.End();
         }
     }
 

@@ -33,7 +33,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
         // Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
         if (session.StateTracker is not null && HasFixedShape(clientStatement))
-            Describe(copy, clientStatement);
+            Describe(copy, clientStatement, rewriter: null);
     }
 
     /// <summary>The copy that a Bind can use as it is; null if there is none.</summary>
@@ -55,7 +55,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     }
 
     /// <summary>Makes sure that the server has the client's statement.</summary>
-    internal ServerStatement EnsurePrepared(ClientStatement clientStatement)
+    internal ServerStatement EnsurePrepared(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
     {
         if (FindOrUpdate(clientStatement) is { } copy)
         {
@@ -64,7 +64,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         }
 
         var settingsOverride = ApplyParseSettings(clientStatement);
-        copy = SendParse(clientStatement.Statement, null);
+        copy = SendParse(clientStatement.Statement, null, rewriter);
         settingsOverride?.End();
         return copy;
     }
@@ -76,20 +76,30 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             SendParse(statement, null);
     }
 
-    /// <summary>
-    /// Gives the session the settings with which the client prepared the statement, until the result is ended; null if
-    /// it has them.
-    /// </summary>
-    internal ParseSettingsOverride? ApplyParseSettings(ClientStatement clientStatement)
-    {
-        if (clientStatement.ParseSettings?.AfterRunWith(scope.Current) is not { } settings)
-            return null;
-        var changed = settings.GetDifferenceMask(scope.Current) & ParseSettings.GetMask(clientStatement.Dependencies);
+    /// <summary>Has the server describe its copy, to compare it with the client's statement.</summary>
+    internal void RequestShape(ClientStatement clientStatement, ResponseRewriter? rewriter) =>
+        Describe(EnsurePrepared(clientStatement, rewriter), clientStatement: null, rewriter);
 
-        // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
-        return changed == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals
-            ? null
-            : ParseSettingsOverride.Begin(server, [.. settings.GetItems(changed)]);
+    /// <summary>
+    /// Sends a Parse under the client's own name. dcp does not compare the columns of such a copy. It is parsed with
+    /// the original search_path, so that the server itself notices if the present one changes them.
+    /// </summary>
+    internal void ParseAlias(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
+    {
+        var settingsOverride =
+            clientStatement.OriginalSettings is { } original && original.HasOtherSearchPath(scope.Current)
+                ? ApplyParseSettings(clientStatement, original, ParseDependencies.Names)
+                : ApplyParseSettings(clientStatement);
+        StatementHeader.WriteParse(server.Connection!, clientStatement.Name, clientStatement.Statement.Body);
+        server.Replies.OnSent(
+            new PendingRequest
+            {
+                Request = Request.Parse,
+                IsInternal = true,
+                ResponseRewriter = rewriter,
+            }
+        );
+        settingsOverride?.End();
     }
 
     /// <summary>
@@ -137,9 +147,37 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         return true;
     }
 
+    /// <summary>PostgreSQL refuses to change the statement's columns. Those of FETCH or EXECUTE may change.</summary>
+    internal bool HasFixedShape(ClientStatement clientStatement) =>
+        clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects).HasAny(SqlTraits.Dml);
+
+    /// <summary>
+    /// Gives the session the settings with which the client prepared the statement, until the result is ended; null if
+    /// it has them.
+    /// </summary>
+    private ParseSettingsOverride? ApplyParseSettings(ClientStatement clientStatement) =>
+        clientStatement.ParseSettings?.AfterRunWith(scope.Current) is { } settings
+            ? ApplyParseSettings(clientStatement, settings, ParseDependencies.None)
+            : null;
+
+    private ParseSettingsOverride? ApplyParseSettings(
+        ClientStatement clientStatement,
+        ParseSettings settings,
+        ParseDependencies further
+    )
+    {
+        var changed =
+            settings.GetDifferenceMask(scope.Current) & ParseSettings.GetMask(clientStatement.Dependencies | further);
+
+        // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
+        return changed == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals
+            ? null
+            : ParseSettingsOverride.Begin(server, [.. settings.GetItems(changed)]);
+    }
+
     /// <param name="clientStatement">The client's statement that has this description; null if it is only
     /// compared.</param>
-    internal void Describe(ServerStatement copy, ClientStatement? clientStatement = null)
+    private void Describe(ServerStatement copy, ClientStatement? clientStatement, ResponseRewriter? rewriter)
     {
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, copy.Statement.ServerName);
         server.Replies.OnSent(
@@ -149,18 +187,19 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
                 IsInternal = true,
                 ServerStatement = copy,
                 ClientStatement = clientStatement,
+                ResponseRewriter = rewriter,
             }
         );
     }
 
-    /// <summary>PostgreSQL refuses to change the statement's columns. Those of FETCH or EXECUTE may change.</summary>
-    internal bool HasFixedShape(ClientStatement clientStatement) =>
-        clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects).HasAny(SqlTraits.Dml);
-
     /// <summary>Sends a Parse that replaces the server's copy.</summary>
     /// <param name="clientStatement">The client's statement if the Parse is its own; null if it must not see the
     /// reply.</param>
-    private ServerStatement SendParse(Statement statement, ClientStatement? clientStatement)
+    private ServerStatement SendParse(
+        Statement statement,
+        ClientStatement? clientStatement,
+        ResponseRewriter? rewriter = null
+    )
     {
         if (server.Statements.Find(statement) is { } old)
         {
@@ -187,6 +226,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
                 IsInternal = clientStatement is null,
                 Statement = statement,
                 ClientStatement = clientStatement,
+                ResponseRewriter = rewriter,
             }
         );
         return server.Statements.Add(statement, LogicalClock.Next());

@@ -125,9 +125,11 @@ internal sealed class StatementRelay(ClientSession session)
             && GetReferences(name).Length > 0
         )
             return true;
+        if (_scope?.AwaitsSettings(server, isParse: type == FrontendCode.Parse && !name.IsEmpty) == true)
+            return true;
         if (DependsOnPendingRequest(server, type, name, afterName))
             return true;
-        return NeedsShapeCheck(server, type, name) && DescribeIfUnknown(server, name);
+        return NeedsShapeCheck(server, type, name) && DescribeIfUnknown(server, type, name);
     }
 
     private bool DependsOnPendingRequest(
@@ -171,7 +173,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// True if the server has to describe the statement before it runs it for the first time. The client already knows
     /// the columns, and this server may have prepared the statement after a change of the schema.
     /// </summary>
-    private bool DescribeIfUnknown(ServerConnection server, ReadOnlySpan<byte> name)
+    private bool DescribeIfUnknown(ServerConnection server, FrontendCode type, ReadOnlySpan<byte> name)
     {
         var clientStatement = name.IsEmpty ? null : ClientStatements.Find(name);
         var isNeeded = name.IsEmpty
@@ -188,7 +190,7 @@ internal sealed class StatementRelay(ClientSession session)
             if (clientStatement is null)
                 UnnamedStatement.Describe(server, ClientStatements);
             else
-                GetPreparer(server).Describe(GetPreparer(server).EnsurePrepared(clientStatement));
+                GetPreparer(server).RequestShape(clientStatement, FailedDescribe.For(type, clientStatement));
         }
 
         FrontendMessages.WriteFlush(server.Connection!);
@@ -254,9 +256,18 @@ internal sealed class StatementRelay(ClientSession session)
         ClientStatements.Add(clientStatement);
         if (IsPreparedBySql(name))
         {
-            // This Parse uses the client's own name, so that the server itself says whether the name is in use.
+            // This Parse uses the client's own name, so that the server itself says whether the name is in use. Later
+            // messages wait for that, because an alias would replace the statement that SQL has prepared.
+            Aliases?.CloseIfAliased(server, name);
             SendParse(server, name, afterName);
-            server.Replies.OnSent(new PendingRequest { Request = Request.Parse, ClientStatement = clientStatement });
+            server.Replies.OnSent(
+                new PendingRequest
+                {
+                    Request = Request.Parse,
+                    MayDeallocate = true,
+                    ClientStatement = clientStatement,
+                }
+            );
             StatementAliases.SendClose(server, name);
             GetPreparer(server).EnsurePrepared(clientStatement);
             return;

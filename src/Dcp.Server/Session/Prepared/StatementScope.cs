@@ -49,6 +49,19 @@ internal sealed class StatementScope(ClientSession session)
         session.StateTracker is { } tracker
         && ((tracker.PendingEffects | tracker.Pins) & StateEffects.TempObjects) != 0;
 
+    /// <summary>
+    /// An earlier request of a pipeline changes how constants are read, and only its response tells what remains.
+    /// </summary>
+    /// <param name="isParse">The next message prepares a named statement.</param>
+    internal bool AwaitsSettings(ServerConnection server, bool isParse)
+    {
+        if (_isPending && !server.Replies.IsBusy)
+            ApplyReportedValues(server);
+
+        return (_isPending || (isParse && session.StateTracker is { ScopeVersion: > 0 }))
+            && server.Replies.HasEarlierBatch;
+    }
+
     /// <summary>Creates the client's record of a statement that it prepares now.</summary>
     /// <param name="body">The part of Parse's body after the name.</param>
     internal ClientStatement CreateStatement(
@@ -64,6 +77,7 @@ internal sealed class StatementScope(ClientSession session)
         {
             PreparedInRequest = session.Lease.RequestNumber,
             Dependencies = dependencies,
+            OriginalSettings = settings,
             ParseSettings = settings,
             RunSettings = settings,
             // With transaction_state = ignore, any copy of the statement will do, as in PgBouncer.

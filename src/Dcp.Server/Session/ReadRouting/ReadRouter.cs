@@ -260,6 +260,14 @@ internal sealed class ReadRouter
             return null;
         }
 
+        // Its response cannot be held until a ReadyForQuery that may never come.
+        if (server.Replies.MaySkipQuery)
+        {
+            _relayedRetry!.StopRecording();
+            _relayedRetry = null;
+            return null;
+        }
+
         // In a batch without its Sync, the server has only answered dcp's own queries.
         if (server.Replies.IsBatchOpen)
             return null;

@@ -144,7 +144,8 @@ internal partial struct ClientRelay
             return RelayResult.NeedResponses;
         if (statements.HasShapeChanged(server, type, head.Name))
         {
-            RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
+            var statement = statements.ClientStatements.Find(head.Name);
+            RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged, type, statement);
             return SkipMessage(length, ref cursor);
         }
 

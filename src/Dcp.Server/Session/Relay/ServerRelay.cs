@@ -87,6 +87,9 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// <summary>The last message to the client was an error of the server.</summary>
     internal bool EndedWithError { get; private set; }
 
+    /// <summary>The last request that was answered completely has ended with an error.</summary>
+    internal bool HasLastRequestFailed { get; private set; }
+
     /// <summary>All messages of the server that were begun have been dealt with.</summary>
     internal bool IsBetweenMessages => _scanner.AtBoundary && !_isBuffering;
 
@@ -431,7 +434,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         _shouldForward = !server.Replies.WasInternal;
         if (_shouldForward)
         {
-            EndedWithError = false;
+            (HasLastRequestFailed, EndedWithError) = (EndedWithError, false);
             QueryCount++;
             if (isIdle)
                 TransactionCount++;

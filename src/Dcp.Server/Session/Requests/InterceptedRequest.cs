@@ -107,7 +107,10 @@ internal static class InterceptedRequest
         session.StartupDefaults?.HasPendingReset = false;
         if (result != RelayResult.ResponseComplete)
             return result;
-        Relay.ApplyEvents(session, server);
+        var hasCommitted = (Relay.ApplyEvents(session, server) & RelayEvents.Committed) != 0;
+        if (session.ToClient.HasLastRequestFailed && !hasCommitted && server.Dialect.HasTransactionalSet)
+            session.StartupDefaults?.OnRolledBack(session.Overrides, server);
+
         var status = server.Replies.Status;
         if (!await SyncParametersAsync(session, server, status))
             return RelayResult.SessionEnded;

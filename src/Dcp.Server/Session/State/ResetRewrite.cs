@@ -31,6 +31,9 @@ internal sealed class ResetRewrite : ResponseRewriter
     /// <summary>The text that is sent.</summary>
     internal ReadOnlySpan<byte> Sql => _sql.WrittenSpan;
 
+    /// <summary>The parameters that are set again after each of their resets.</summary>
+    internal HashSet<string> RestoredNames { get; } = new(StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Inserts the statements. Null if none is needed.</summary>
     /// <param name="sql">The client's text.</param>
     /// <param name="values">The client's startup parameters.</param>
@@ -41,22 +44,23 @@ internal sealed class ResetRewrite : ResponseRewriter
             return null;
         ResetRewrite? text = null;
         var from = 0;
-        var restoreSql = "";
+        var (lost, isLocal) = (ParameterValues.Empty, false);
         SqlLexer reader = new(sql);
         while (reader.Read())
         {
             if (reader.Kind == SqlTokenKind.Semicolon)
                 continue;
-            if (restoreSql.Length > 0)
+            if (lost.Count > 0)
             {
-                (text ??= new ResetRewrite()).Insert(sql[from..reader.TokenStart], restoreSql);
+                (text ??= new ResetRewrite()).Insert(sql[from..reader.TokenStart], lost, isLocal);
                 from = reader.TokenStart;
             }
 
-            restoreSql = BuildRestoreSql(ref reader, values);
+            (lost, isLocal) = ReadReset(ref reader, values);
             reader.SkipStatement();
         }
 
+        text?.RestoredNames.ExceptWith(lost.Names);
         text?._sql.Write(sql[from..].TrimEnd((byte)0));
         return text;
     }
@@ -97,11 +101,18 @@ internal sealed class ResetRewrite : ResponseRewriter
         return isHidden;
     }
 
-    private void Insert(ReadOnlySpan<byte> before, string restoreSql)
+    private void Insert(ReadOnlySpan<byte> before, ParameterValues lost, bool isLocal)
     {
         _sql.Write(before);
+        var local = isLocal ? "true" : "false";
+        var restoreSql = string.Concat(
+            from item in lost.Items.ToArray()
+            let arguments = $"{Quote.Literal(item.Key)},{Quote.Literal(item.Value)},{local}"
+            select $"SELECT pg_catalog.set_config({arguments}) AS {s_markerColumn};"
+        );
         _insertions.Add((CountCharacters(_sql.WrittenSpan), restoreSql.Length));
         _sql.Write(Encoding.ASCII.GetBytes(restoreSql));
+        RestoredNames.UnionWith(lost.Names);
     }
 
     /// <summary>
@@ -119,33 +130,19 @@ internal sealed class ResetRewrite : ResponseRewriter
         return count;
     }
 
-    /// <summary>
-    /// The statement that sets the startup parameters again after a RESET; empty if it resets none of them.
-    /// </summary>
-    private static string BuildRestoreSql(ref SqlLexer reader, ParameterValues values)
+    /// <summary>The startup parameters that a statement resets, without those that are not ASCII.</summary>
+    private static (ParameterValues Lost, bool IsLocal) ReadReset(ref SqlLexer reader, ParameterValues values)
     {
         if (SetStatement.Read(ref reader) is not { IsDefault: true } reset)
-            return "";
-        StringBuilder sql = new();
-        // The session's user is no startup parameter, but resetting it also resets the role.
-        var name = reset.Name == "session_authorization" ? "role" : reset.Name;
-        foreach (var (startupName, value) in values.Items)
-        {
-            // RESET ALL does not change a role.
-            if (name?.Equals(startupName, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRole(startupName))
-                Append(sql, startupName, value, reset.IsLocal);
-        }
+            return (ParameterValues.Empty, false);
 
-        return sql.ToString();
-    }
-
-    private static void Append(StringBuilder sql, string name, string value, bool isLocal)
-    {
-        if (!Ascii.IsValid(name) || !Ascii.IsValid(value))
-            return;
-        var local = isLocal ? "true" : "false";
-        sql.Append(
-            $"SELECT pg_catalog.set_config({Quote.Literal(name)},{Quote.Literal(value)},{local}) AS {s_markerColumn};"
+        // The session's user is no startup parameter, but resetting it also resets the role. RESET ALL does not.
+        var target = reset.Name == "session_authorization" ? "role" : reset.Name;
+        var lost = values.Where(name =>
+            (target?.Equals(name, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRole(name))
+            && Ascii.IsValid(name)
+            && Ascii.IsValid(values[name])
         );
+        return (lost, reset.IsLocal);
     }
 }

@@ -212,7 +212,8 @@ internal static class SessionSync
     {
         var lease = session.Lease;
         var canSwitchServer =
-            server.Replies.Status == TransactionStatus.Idle && (lease.IsUnused || !session.RetainsServer);
+            server.Replies.Status == TransactionStatus.Idle
+            && (lease.IsUnused || session.Waiter.IsInLogin || !session.RetainsServer);
         if (error?.SqlState == SqlState.QueryCanceled && canSwitchServer && !session.Waiter.IsInLogin)
         {
             // The cancel request was meant for the client's own request, which no server has begun.
@@ -227,8 +228,9 @@ internal static class SessionSync
             failedStep is { Sql: not null }
             || (
                 failedStep?.Name is { } name
-                && server.Residue.HasUsedTempTables
                 && SettingNames.AreEqual(name, SettingNames.TempBuffers)
+                // The value is valid, but the server has used a temporary table.
+                && error?[ErrorFieldCode.Routine] == "call_int_check_hook"
             );
         return (
                 canSwitchServer

@@ -71,7 +71,8 @@ internal struct SqlPrepareTracker
         foreach (var (name, listed) in result.Prepared)
         {
             var text = SqlPreparedStatement.Create(name, listed, scope, unsure);
-            var old = server.SqlPrepared.Find(name) is { } current && current.Sql == text.Sql ? current : null;
+            var current = server.SqlPrepared.Find(name);
+            var old = current?.Sql == text.Sql || current?.Sql == listed ? current : null;
             if (old is not null && mayHaveDeallocated && _names?.Contains(name) == true)
             {
                 // After an error it is unknown whether the statement was replaced, which matters if they differ.
@@ -80,6 +81,10 @@ internal struct SqlPrepareTracker
 
                 old = null;
             }
+
+            // The whole query has the effects of both candidates.
+            if (old is null && _hasFailed && SqlPreparedStatement.PreparesTwice(listed, name))
+                text = text with { Sql = listed, IsPortable = false };
 
             clientTexts.Add(old is null ? text : session.SqlPrepared.Find(name) ?? text);
             serverTexts.Add(old ?? text);

@@ -68,6 +68,24 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     internal ResetRewrite? GetRewrite(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, SchemaEffects schema) =>
         MayRewrite(analysis) ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name))) : null;
 
+    /// <summary>
+    /// Records that a rewritten query was sent. It sets these parameters again in the transaction of their RESET, so
+    /// they are not lost, whether that commits or not.
+    /// </summary>
+    internal void OnRewrite(ResetRewrite rewrite)
+    {
+        // Otherwise a function may reset them too.
+        if (!NeedsRestore)
+            _resetNames?.ExceptWith(rewrite.RestoredNames);
+    }
+
+    /// <summary>
+    /// Records a request that has failed without a commit. If the client had set a parameter to the database's default
+    /// before, that value is its own again, and not the result of a RESET.
+    /// </summary>
+    internal void OnRolledBack(ParameterValues overrides, ServerConnection server) =>
+        _resetNames?.RemoveWhere(name => overrides[name] is { } value && server.Defaults.IsDefault(name, value));
+
     /// <summary>Records a statement that is sent.</summary>
     /// <param name="isAlone">The server runs nothing else until it has answered.</param>
     internal void OnStatement(in SqlAnalysis analysis, bool isAlone, Dialect dialect)

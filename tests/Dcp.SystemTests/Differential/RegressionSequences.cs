@@ -1,0 +1,102 @@
+using static Dcp.SystemTests.Differential.Message;
+
+namespace Dcp.SystemTests.Differential;
+
+/// <summary>Combinations that the grammar reaches only once in thousands of sequences.</summary>
+internal static class RegressionSequences
+{
+    private const string State =
+        "select current_setting('app.tenant', true), current_user, "
+        + "array(select name from pg_prepared_statements where from_sql order by 1)";
+
+    private const string Item = "select * from item";
+    private const string Midnight = "select extract(epoch from timestamptz '2024-03-01 00:00')";
+
+    /// <summary>The sequences for a profile.</summary>
+    internal static IEnumerable<Sequence> For(string profile) =>
+        from steps in profile switch
+        {
+            "reads" => Reads(),
+            "session" => SessionPooling(),
+            _ => Resets().Concat(Statements()),
+        }
+        select new Sequence(steps, State, NeedsNewSessions: false);
+
+    private static IEnumerable<Step[]> Resets()
+    {
+        // An undone RESET leaves the client's own value, even if that is the database's default.
+        foreach (var sql in (string[])["reset all; select 1 / 0", "set work_mem = 99; select 1 / 0; reset all"])
+            yield return [Connect(Setting.Tenant), Send("set app.tenant = ''"), Send(sql)];
+
+        yield return [Connect(Setting.Role), Send("set role none"), Send("begin; reset role; rollback")];
+
+        // The second Parse fails, so the name still stands for the first statement.
+        yield return
+        [
+            Connect(Setting.Tenant),
+            Send(new Parse("r", "select public.reset_all()")),
+            Send(new Parse("r", "select 1")),
+            Send(new Execute("r", "")),
+        ];
+
+        // Later requests of a pipeline see the startup value.
+        yield return
+        [
+            Connect(Setting.Tenant),
+            Send(new Run("", "select 1"), new Run("", "reset all"), new Sync(), new Query(State)),
+        ];
+    }
+
+    private static IEnumerable<Step[]> Statements()
+    {
+        yield return [Send("prepare p as select 1; prepare p as select 2"), Send("execute p"), Send("execute p")];
+        yield return [Send("prepare s as select 1"), Send(new Run("s", State)), Send(new Execute("s", ""))];
+        yield return
+        [
+            Send("begin"),
+            Send(new Run("s", State), new Execute("s", "")),
+            Send(new Close("s")),
+            Send("prepare p as select 1"),
+            Send(new Parse("s", "select 2")),
+        ];
+
+        // With the first path the columns change, and with the second the table is missing.
+        foreach (var path in (string[])["b", "''"])
+        {
+            foreach (var use in (Message[])[new Describe("s"), new Query("execute s")])
+                yield return [Send(new Parse("s", Item)), Send($"set search_path = {path}"), Send(use), Send(use)];
+        }
+
+        // The setting of an earlier request in the pipeline does not hold for the Parse.
+        foreach (var sql in (string[])["set local timezone = 'Nowhere'", "set timezone = 'Asia/Tokyo'; select 1 / 0"])
+        {
+            var run = Send(new Execute("s", ""));
+            yield return [Send(new Query(sql), new Parse("s", Midnight)), run, run];
+        }
+    }
+
+    /// <summary>The standby skips the Query, and sends no ReadyForQuery for it.</summary>
+    private static IEnumerable<Step[]> Reads() =>
+        [
+            [Connect(Setting.ReadOnly), Send("begin"), Send(new Flush(), new Sync()), Send(new SkippedQuery("commit"))],
+        ];
+
+    private static IEnumerable<Step[]> SessionPooling() =>
+        [
+            [
+                .. Sequence.Clients.Select(client => new Step.SendPipelines(
+                    client,
+                    Pipeline.Query("create temp table item as select 1; discard temp")
+                )),
+                .. Sequence.Clients.Select(client => new Step.Disconnect(client)),
+                Connect(Setting.TempBuffers),
+                Send("show temp_buffers"),
+            ],
+        ];
+
+    private static Step.Connect Connect(Setting startup) => new('A', startup.AsParameter);
+
+    private static Step.SendPipelines Send(string sql) => Send(new Query(sql));
+
+    private static Step.SendPipelines Send(params Message[] messages) => new('A', new Pipeline(messages));
+}
