@@ -100,13 +100,9 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         if (analysis.CodeMayReset)
         {
             (NeedsRestore, _singleLostName) = (true, null);
-            var resetsAll = (analysis.IndirectEffects & StateEffects.AnySetting) != 0;
-            foreach (var name in (analysis.IndirectEffects & StateEffects.Resets) == 0 ? [] : values.Names)
+            foreach (var name in values.Names)
             {
-                if (
-                    (resetsAll && !ParameterValues.IsRole(name))
-                    || analysis.Details?.Settings.Contains(name, StringComparer.OrdinalIgnoreCase) == true
-                )
+                if (CodeMayReset(analysis, name))
                     RecordReset(name);
             }
         }
@@ -234,6 +230,20 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         }
 
         return false;
+    }
+
+    /// <summary>The analysis names a setting that code resets only if pg_settings does not list it.</summary>
+    private static bool CodeMayReset(in SqlAnalysis analysis, string name)
+    {
+        var mayChangeAny = (analysis.IndirectEffects & StateEffects.AnySetting) != 0;
+        if (!SettingNames.IsUnlisted(name))
+            return mayChangeAny;
+
+        return (analysis.IndirectEffects & StateEffects.Resets) != 0
+            && (
+                (mayChangeAny && !ParameterValues.IsRole(name))
+                || analysis.Details?.Settings.Contains(name, StringComparer.OrdinalIgnoreCase) == true
+            );
     }
 
     private void RecordStep(in SessionStep step, Dialect dialect)
