@@ -31,6 +31,7 @@ internal sealed class PoolerHarness : IAsyncDisposable
         pool_mode = transaction
         listen_addr = 10.0.0.9
         listen_port = 6432
+        server_keepalive_timeout = 0
         unix_socket_dir = /run/dcp
         """;
 
