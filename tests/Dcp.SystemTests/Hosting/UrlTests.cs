@@ -28,7 +28,7 @@ public sealed class UrlTests(PostgresFixture postgres)
 
         var words = await File.ReadAllTextAsync($"/proc/{pooler.Pid}/cmdline", TestContext.Current.CancellationToken);
         Assert.EndsWith("dcp\0serve\0", words, StringComparison.Ordinal);
-        Assert.DoesNotContain("sesame", pooler.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("sesame", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
 
         Task<ToolResult> QueryAsync(string database, string sql) =>
             Tool.PsqlAsync(pooler.Conninfo(database, Users.Scram), sql, password: Users.Password);
