@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Sql;
 
 namespace Dcp.Server.Session;
@@ -7,6 +8,9 @@ namespace Dcp.Server.Session;
 /// </content>
 internal sealed partial class ClientSession
 {
+    /// <summary>The position in the client's stream. It wraps around, so only differences count.</summary>
+    internal int ConsumedBytes { get; private set; }
+
     /// <summary>All input of the client has been dealt with.</summary>
     internal bool HasNoInput => Connection.Input.IsEmpty && ToServer.IsBetweenMessages;
 
@@ -26,6 +30,7 @@ internal sealed partial class ClientSession
         sql.IsEmpty ? SqlAnalysis.TooLong : SqlAnalysis.Analyze(sql, LexerRules, SchemaEffects);
 
     /// <summary>The next request. It is valid until the input changes, so not after an await.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal ClientRequest PeekRequest()
     {
         var request = _request ??= new ClientRequest(this);
@@ -36,6 +41,7 @@ internal sealed partial class ClientSession
     internal void ConsumeInput(int count)
     {
         Connection.Consume(count);
+        ConsumedBytes += count;
         InvalidateRequest();
     }
 
@@ -43,6 +49,7 @@ internal sealed partial class ClientSession
     internal void PrependInput(ReadOnlySpan<byte> messages)
     {
         Connection.PrependInput(messages);
+        ConsumedBytes -= messages.Length;
         InvalidateRequest();
     }
 

@@ -29,7 +29,7 @@ internal sealed partial class ClientSession
         var mayNeedDisconnect = !Host.Draining.IsEmpty || ToClient.SawPrimaryDemoted;
         if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stop)
             Stop(stop);
-        BeginActivity(Activity.Idle);
+        BeginActivity(Lease.LostTransaction is null ? Activity.Idle : Activity.InTransaction);
     }
 
     /// <param name="isQueued">The client is in a pool's queue. Otherwise it waits for a standby.</param>
@@ -93,12 +93,14 @@ internal sealed partial class ClientSession
     /// <param name="error">Null if the request was canceled.</param>
     internal void RejectRequest(ErrorFields? error = null)
     {
-        Retry?.End();
+        Retry?.StopRecording();
+        if (Lease.LostTransaction is not null)
+            Lease.SetLostTransaction(PeekRequest().EndsBlock ? null : LostTransaction.Failed);
         ReadRouter?.CancelRequest();
         var isQuery = ToServer.Reject(Connection);
         BackendMessages.WriteErrorResponse(Connection, error ?? CanceledError);
         if (isQuery)
-            BackendMessages.WriteReadyForQuery(Connection, TransactionStatus.Idle);
+            BackendMessages.WriteReadyForQuery(Connection, Lease.StatusWithoutServer);
         Connection.Flush();
         BecomeIdle();
     }

@@ -102,7 +102,8 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// <summary>
     /// The client is in a transaction that moves from one host to another, and has no server in it at the moment.
     /// </summary>
-    internal bool IsMovingTransaction => ReadRouter is { MovedTransaction: not null };
+    internal bool IsMovingTransaction =>
+        Lease.LostTransaction is not null || ReadRouter is { MovedTransaction: not null };
 
     internal override bool IsStateKnown => Mode == PoolMode.Session || Assignment.StateMode != SessionStateMode.Ignore;
 

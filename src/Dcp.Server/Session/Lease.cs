@@ -53,6 +53,7 @@ internal sealed class Lease(ClientSession session)
 
     private long _queryStartedAt;
     private long _queryRequestedAt;
+    private int _repeatedRequest = -1;
     private ServerUse _use;
     private bool _hasFailedSinceSync;
     private bool _isQueryRunning;
@@ -65,6 +66,8 @@ internal sealed class Lease(ClientSession session)
     internal PendingCommit PendingCommit;
 
     internal PendingProbes Probes;
+
+    internal RequestCopy Copy;
 
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
@@ -132,6 +135,20 @@ internal sealed class Lease(ClientSession session)
     /// <summary>A number that changes with each response, in all leases of the client.</summary>
     internal int RequestNumber { get; private set; }
 
+    /// <summary>The client's open transaction, from the loss of its server until another has it; else null.</summary>
+    internal LostTransaction? LostTransaction { get; private set; }
+
+    /// <summary>The status in a ReadyForQuery for which the client needs no server.</summary>
+    internal TransactionStatus StatusWithoutServer => LostTransaction?.Status ?? TransactionStatus.Idle;
+
+    /// <param name="transaction">Null if it has a server again, or the client knows that it is over.</param>
+    internal void SetLostTransaction(LostTransaction? transaction)
+    {
+        LostTransaction = transaction;
+        if (transaction is { CanReplay: false })
+            session.Retry?.StopRecording();
+    }
+
     /// <summary>Begins a lease with this server.</summary>
     internal void Begin(ServerConnection server)
     {
@@ -140,6 +157,7 @@ internal sealed class Lease(ClientSession session)
 
         (Server, CanMigrate) = (server, true);
         PendingCommit = default;
+        Copy.Invalidate();
         StartedAt = session.Reactor.Now;
         server.Owner = session.Signal;
         if (server.Residue.SequenceOwnerId == session.Id)
@@ -182,6 +200,22 @@ internal sealed class Lease(ClientSession session)
     internal bool TryCountLostServer(bool isTainted = false) =>
         ++LostServerCount < (isTainted ? MaxTaintedServers : MaxLostServers);
 
+    /// <summary>Counts a server that was lost with the present request. False unless it is the first.</summary>
+    internal bool TryCountRepeat()
+    {
+        var isFirst = _repeatedRequest != RequestNumber;
+        _repeatedRequest = RequestNumber;
+        return isFirst;
+    }
+
+    /// <summary>Records that the running query, if there is one, gets no response from its server.</summary>
+    internal void OnQueryLost()
+    {
+        if (_isQueryRunning)
+            StatementTimer?.OnAbandoned(_queryStartedAt - _queryRequestedAt, session.Reactor.Now - _queryStartedAt);
+        RequestNumber++;
+    }
+
     internal void OnServerResponded() => LostServerCount = 0;
 
     internal void OnMigrationFailed() => CanMigrate = false;
@@ -202,8 +236,8 @@ internal sealed class Lease(ClientSession session)
     internal void Return(bool isDisconnecting = false)
     {
         var server = Server!;
-        if (isDisconnecting && _isQueryRunning)
-            StatementTimer?.OnAbandoned(_queryStartedAt - _queryRequestedAt, session.Reactor.Now - _queryStartedAt);
+        if (isDisconnecting)
+            OnQueryLost();
         // With part of a message missing, the server would take the next client's query for its rest, for example for
         // data of a failed COPY.
         var isMidMessage = session.ToServer.IsMidMessage;
@@ -295,6 +329,7 @@ internal sealed class Lease(ClientSession session)
     {
         LostServerCount = 0;
         RequestNumber++;
+        Copy.Invalidate();
         var counters = session.Counters;
         var now = session.Reactor.Now;
         var isBusy = _isQueryRunning = Server!.Replies.IsBusy;
@@ -348,6 +383,7 @@ internal sealed class Lease(ClientSession session)
         AwaitsNotification = _isQueryRunning = false;
         Path = RequestPath.Relay;
         session.ToClient.TakeEvents();
+        session.InvalidateRequest();
         server.Unlink();
         session.ActiveStatements?.Aliases?.Clear();
         return server;

@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -6,47 +7,124 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Tracks whether the statements of the present transaction could commit a change without another message from the
-/// client. If not, canceling them after a disconnect loses nothing. In doubt they could.
+/// client. If not, canceling them after a disconnect loses nothing, and they are rolled back if their server is lost.
+/// In doubt they could.
 /// </summary>
 internal struct PendingCommit
 {
-    private const SqlTraits WriteTraits =
+    internal const SqlTraits WriteTraits =
         SqlTraits.UsesSequence | SqlTraits.CodeWrites | SqlTraits.ChangesSchema | SqlTraits.SignalsBackend;
 
     /// <summary>SELECT INTO counts as <see cref="StateEffects.TempObjects"/>, whichever table it creates.</summary>
-    private const StateEffects WriteEffects = StateEffects.Unknown | StateEffects.TempObjects;
+    private const StateEffects WriteEffects =
+        StateEffects.Unknown | StateEffects.TempObjects | StateEffects.NotResettable;
 
+    /// <summary>Statements of these kinds write only if they have one of the traits or effects above.</summary>
+    private const SqlTraits KnownKinds = SqlTraits.Query | SqlTraits.Ordinary | SqlTraits.LocallyAnswerable;
+
+    private enum LastStatement : byte
+    {
+        Other,
+
+        /// <summary>One statement that ends the block. Nothing before it may have done so.</summary>
+        OnlyEnd,
+
+        /// <summary>The same for a ROLLBACK.</summary>
+        OnlyRollback,
+    }
+
+    private LastStatement _last;
+
+    /// <summary>The last step that begins or ends a block.</summary>
+    private StepKind? _lastBlockStep;
     private bool _hasBegin;
     private bool _mayEndBlock;
 
     /// <summary>A statement may write, and no BEGIN precedes it in its own request.</summary>
     private bool _mayWrite;
 
+    /// <summary>A statement does more than to begin or end a block.</summary>
+    private bool _hasWork;
+
+    /// <summary>Such a statement does not just read or write rows, or change a setting.</summary>
+    private bool _hasUtility;
+
     /// <summary>Records a statement that is about to be sent to the server with these unanswered requests.</summary>
     internal void Add(in SqlAnalysis analysis, ReplyQueue replies)
     {
-        foreach (ref readonly var step in analysis.Steps)
-        {
-            _hasBegin |= step.Kind == StepKind.Begin;
-            _mayEndBlock |= step.Kind == StepKind.End;
-        }
+        _last = LastStatement.Other;
+        if (analysis.Details is not null && AddSteps(analysis))
+            return;
 
-        if (
-            (analysis.Traits & (SqlTraits.Query | WriteTraits)) == SqlTraits.Query
-            && (analysis.AllEffects & WriteEffects) == 0
-        )
+        _hasWork = true;
+        if (!analysis.HasAny(SqlTraits.Dml | SqlTraits.LocallyAnswerable))
+            _hasUtility = true;
+        if (analysis.HasAny(KnownKinds) && !analysis.HasAny(WriteTraits) && (analysis.AllEffects & WriteEffects) == 0)
             return;
 
         // A text that was not read may contain COMMIT, and dblink commits on a connection of its own.
         _mayEndBlock |=
             (analysis.Effects & StateEffects.Unknown) != 0 || (analysis.AllEffects & StateEffects.NotResettable) != 0;
-
-        // A BEGIN in an earlier request counts only once it is confirmed. If a cancel request hit it, the statements
-        // behind it would commit one by one.
-        _mayWrite |= !_hasBegin || replies.HasEarlierBatch;
+        AddWrite(replies);
     }
+
+    /// <summary>Records a request that may write, and cannot end a block.</summary>
+    /// <remarks>
+    /// A BEGIN in an earlier request counts only once it is confirmed. If a cancel request hit it, the statements
+    /// behind it would commit one by one.
+    /// </remarks>
+    internal void AddWrite(ReplyQueue replies)
+    {
+        _mayWrite |= !_hasBegin || replies.HasEarlierBatch;
+        (_last, _hasWork) = (LastStatement.Other, true);
+    }
+
+    /// <summary>Records that the last statement is a ROLLBACK, which has the same analysis as a COMMIT.</summary>
+    internal void OnRollback() => _last = _last == LastStatement.OnlyEnd ? LastStatement.OnlyRollback : _last;
 
     /// <param name="status">The server's last reported status.</param>
     internal readonly bool IsPossible(TransactionStatus status) =>
         _mayEndBlock || (_mayWrite && status == TransactionStatus.Idle);
+
+    /// <summary>The server has nothing to do but to begin a block, or to roll it back.</summary>
+    /// <inheritdoc cref="IsPossible"/>
+    internal readonly bool IsOnlyBlockControl(TransactionStatus status) =>
+        status == TransactionStatus.Idle ? _hasBegin && !_hasWork : _last == LastStatement.OnlyRollback;
+
+    /// <summary>Something of the transaction may be committed, if the server is lost now.</summary>
+    /// <inheritdoc cref="IsPossible"/>
+    internal readonly bool MayHaveCommitted(TransactionStatus status, Dialect dialect) =>
+        (_mayEndBlock && _last != LastStatement.OnlyRollback)
+        || (_mayWrite && status == TransactionStatus.Idle)
+        || (_hasUtility && dialect.CommitsWithinBlocks && (_hasBegin || status != TransactionStatus.Idle));
+
+    /// <summary>
+    /// The status that the client expects after an error for its request. Null if that depends on whether its BEGIN has
+    /// run.
+    /// </summary>
+    /// <inheritdoc cref="IsPossible"/>
+    internal readonly TransactionStatus? GetStatusAfterError(TransactionStatus status) =>
+        _lastBlockStep == StepKind.End ? TransactionStatus.Idle
+        : status != TransactionStatus.Idle ? TransactionStatus.Failed
+        : _hasBegin ? null
+        : TransactionStatus.Idle;
+
+    /// <summary>True if the statement only begins or ends a block.</summary>
+    private bool AddSteps(in SqlAnalysis analysis)
+    {
+        var isControl = false;
+        foreach (ref readonly var step in analysis.Steps)
+        {
+            if (step.Kind is not (StepKind.Begin or StepKind.End))
+                continue;
+            isControl = analysis.IsPlain;
+            _last =
+                isControl && step.Kind == StepKind.End && !_mayEndBlock ? LastStatement.OnlyEnd : LastStatement.Other;
+            _lastBlockStep = step.Kind;
+            _hasBegin |= step.Kind == StepKind.Begin;
+            _mayEndBlock |= step.Kind == StepKind.End;
+        }
+
+        return isControl;
+    }
 }

@@ -45,6 +45,9 @@ internal enum RelayResult : byte
     /// <summary>The server has sent a reply that matches no request.</summary>
     ServerViolation,
 
+    /// <summary>The server has closed its connection, or has sent its final message.</summary>
+    ServerLost,
+
     /// <summary>The session has ended, and its reason is set.</summary>
     SessionEnded,
 }

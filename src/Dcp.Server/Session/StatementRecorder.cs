@@ -33,6 +33,9 @@ internal static class StatementRecorder
         if (!hasEffects || server.Replies.IsIgnoringRequests)
             return;
 
+        if (analysis.Steps is [{ Kind: StepKind.End }] && TransactionStart.IsRollback(sql))
+            session.Lease.PendingCommit.OnRollback();
+
         // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.
         var isControl = analysis.IsPlain && !analysis.HasAny(SqlTraits.Dml);
         (isControl ? session.ActiveStatements : session.TrackedStatements)?.RecordEffects(analysis, bind);

@@ -34,6 +34,23 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
         return lexer.Is("commit"u8) || lexer.Is("rollback"u8) || lexer.Is("end"u8) || lexer.Is("abort"u8);
     }
 
+    /// <summary>The text rolls back the whole transaction block, and does nothing else.</summary>
+    internal static bool IsRollback(ReadOnlySpan<byte> sql)
+    {
+        // Most callers have a COMMIT.
+        if (sql is [(byte)'c' or (byte)'C', ..])
+            return false;
+
+        SqlLexer lexer = new(sql.IndexOf((byte)0) is >= 0 and var end ? sql[..end] : sql);
+        lexer.Read();
+        if (!lexer.Skip("rollback"u8) && !lexer.Skip("abort"u8))
+            return false;
+        _ = lexer.Skip("work"u8) || lexer.Skip("transaction"u8);
+        while (lexer.Kind == SqlTokenKind.Semicolon)
+            lexer.Read();
+        return lexer.Kind == SqlTokenKind.End;
+    }
+
     /// <summary>The text is one SET LOCAL, and nothing else.</summary>
     /// <param name="statement">The statement without its semicolon.</param>
     internal static bool IsLocalSet(ReadOnlySpan<byte> sql, out ReadOnlySpan<byte> statement)

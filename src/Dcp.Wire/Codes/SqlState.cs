@@ -6,6 +6,7 @@ public static class SqlState
     public const string SuccessfulCompletion = "00000";
     public const string Warning = "01000";
     public const string ConnectionFailure = "08006";
+    public const string TransactionResolutionUnknown = "08007";
     public const string ProtocolViolation = "08P01";
     public const string FeatureNotSupported = "0A000";
     public const string InvalidParameterValue = "22023";
@@ -31,6 +32,7 @@ public static class SqlState
     public const string CannotChangeParameter = "55P02";
     public const string QueryCanceled = "57014";
     public const string AdminShutdown = "57P01";
+    public const string CrashShutdown = "57P02";
     public const string CannotConnectNow = "57P03";
     public const string IdleSessionTimeout = "57P05";
     public const string SystemError = "58000";

@@ -107,7 +107,9 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync($"server app/{cluster.Nodes[1].Address} is DOWN");
         await load.WaitForTransactionsAsync(200);
         Assert.InRange(load.Errors.Count, 0, held);
-        Assert.All(load.Errors, error => Assert.Equal("08006", error.State));
+        Assert.All(load.Errors, error =>
+            Assert.Matches(@"^08006 .*\(rolled back\)|^08007 ", $"{error.State} {error.Text}")
+        );
 
         cluster.Nodes[1].Start();
         await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.Connections >= 3));

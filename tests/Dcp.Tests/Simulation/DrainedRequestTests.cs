@@ -138,8 +138,7 @@ public sealed class DrainedRequestTests
         client.SendQuery(sql);
         nodes.World.AdvanceSeconds(5);
 
-        Assert.Equal("57P01", client.Fatal?.SqlState);
-        Assert.True(client.IsClosed);
+        Assert.Equal("08007", client.ReadResponse().SqlState);
         Assert.Equal(sql == "die" ? 5 : 0, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }

@@ -22,12 +22,12 @@ public sealed class FailoverTests
         world.Database.Stall(true);
         Promote(other, 2);
         world.AdvanceSeconds(2);
-        Assert.Equal((0, true), (client.ResponseCount, client.IsClosed));
+        var error = client.ReadResponse().Error;
         Assert.Equal(
-            ("57P01", "server connection closed: another host is the primary"),
-            (client.Fatal?.SqlState, client.Fatal?.Message)
+            ("08007", "server connection closed: another host is the primary (outcome unknown, may have committed)"),
+            (error?.SqlState, error?.Message)
         );
-        Assert.Equal("new", world.Login().Execute("echo new").Row);
+        Assert.Equal("new", client.Execute("echo new").Row);
 
         // The old primary thaws, and still says that it is one.
         world.Database.Stall(false);
@@ -63,7 +63,10 @@ public sealed class FailoverTests
     [WholeMessages("The logins must finish in the order in which they began.")]
     public async Task Without_checks_a_login_detects_the_demoted_primary()
     {
-        await using var world = Start("host=10.0.0.1,10.0.0.2 target_session_attrs=read-write", out var other);
+        await using var world = Start(
+            "host=10.0.0.1,10.0.0.2 target_session_attrs=read-write server_keepalive_timeout=45",
+            out var other
+        );
         SetRole(world.Database, isStandby: false);
         SetRole(other, isStandby: false);
         (world.Database.Schema.Timeline, other.Schema.Timeline) = (4, 5);

@@ -125,7 +125,7 @@ public sealed class IdleServerCloseTests
     /// <summary>The request has begun: the same words may mean that half of it was done.</summary>
     [Theory]
     [InlineData("die", "57P01")]
-    [InlineData("crash", "08006")]
+    [InlineData("crash", "08007")]
     public async Task A_request_that_a_server_has_begun_is_not_retried(string sql, string state)
     {
         await using var world = World.Start("default_pool_size = 1");
@@ -133,7 +133,7 @@ public sealed class IdleServerCloseTests
         client.SendQuery(sql);
         world.Run();
 
-        Assert.Equal(state, client.Fatal?.SqlState);
+        Assert.Equal(state, client.Fatal?.SqlState ?? client.ReadResponse().SqlState);
         Assert.Single(world.Database.GetExecuted(sql));
         Assert.Equal(0, CountRetries(world));
         world.AssertClean();
@@ -153,7 +153,7 @@ public sealed class IdleServerCloseTests
         world.Database.Stall(false);
         world.Run();
 
-        Assert.Equal("08006", client.Fatal?.SqlState);
+        Assert.Equal("08007", client.ReadResponse().SqlState);
         Assert.Equal(0, CountRetries(world));
         world.AssertClean();
     }

@@ -185,7 +185,7 @@ public sealed class NodeReadinessTests
         nodes.World.AdvanceSeconds(3);
 
         Assert.Equal("DOWN", nodes.GetStatus(held));
-        Assert.Equal(SqlState.ConnectionFailure, client.Fatal?.SqlState);
+        Assert.Equal(SqlState.TransactionResolutionUnknown, client.ReadResponse().SqlState);
         Assert.Contains(nodes.World.Log.Lines, line => line.Contains(expectedText, StringComparison.Ordinal));
         nodes.World.AssertClean();
     }

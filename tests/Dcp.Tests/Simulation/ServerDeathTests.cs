@@ -51,7 +51,7 @@ public sealed class ServerDeathTests
     }
 
     [Fact]
-    public async Task A_server_that_crashes_in_mid_query_disconnects_only_its_client_with_an_error()
+    public async Task A_server_that_crashes_in_mid_query_fails_only_that_query()
     {
         await using var world = World.Start("default_pool_size = 2");
         var (one, other) = (world.Login(), world.Login());
@@ -60,8 +60,8 @@ public sealed class ServerDeathTests
         one.SendQuery("crash");
         world.Run();
 
-        Assert.Equal(("08006", "server conn crashed?"), (one.Fatal?.SqlState, one.Fatal?.Message));
-        Assert.True(one.IsClosed);
+        Assert.Equal("08007", one.ReadResponse().SqlState);
+        Assert.Equal("well", one.Execute("echo well").Row);
         world.AdvanceSeconds(1);
         Assert.Equal("slept", other.ReadResponse().Row);
         Assert.Equal("well", other.Execute("echo well").Row);
@@ -97,9 +97,9 @@ public sealed class ServerDeathTests
     }
 
     [Fact]
-    public async Task A_server_that_dies_in_a_transaction_ends_its_client()
+    public async Task A_server_that_dies_in_a_transaction_ends_its_client_in_session_pooling()
     {
-        await using var world = World.Start();
+        await using var world = World.Start("pool_mode = session");
         var client = world.Login();
         client.Execute("begin");
         world.Database.Backends[0].Kill(null);
@@ -207,8 +207,9 @@ public sealed class ServerDeathTests
         client.SendQuery("echo lost");
         world.AdvanceSeconds(10);
 
-        Assert.Equal("08006", client.Fatal?.SqlState);
-        Assert.Equal(2, world.Database.LoginCount);
+        Assert.Equal("08007", client.ReadResponse().SqlState);
+        // The third login asks whether the host is up.
+        Assert.Equal(3, world.Database.LoginCount);
         world.AssertClean();
     }
 

@@ -9,7 +9,7 @@ public sealed partial record PoolerSettings
     /// <summary>Requests that a draining CockroachDB node has not begun run on another node.</summary>
     public bool RetriesDrained { get; init; }
 
-    /// <summary>Requests that a server has not begun, because it had ended while idle, run on another one.</summary>
+    /// <summary>Reads, BEGINs and requests that a lost server has not begun run on another one.</summary>
     public bool RetriesUnstarted { get; init; } = true;
 
     /// <summary>If a client's own server has to be closed, the client's whole session moves to another one.</summary>
@@ -45,14 +45,15 @@ internal static class EntrySettings
             ValueKinds.Retries,
             s => s.RetryTransactions,
             (s, v) => s with { RetryTransactions = v },
-            "Maximum retries of a transaction after a serialization failure (40001). Default: 0. See docs/retries.md."
+            "Maximum retries of a transaction after a serialization failure (40001) or a lost server "
+                + "connection. Default: 0. See docs/retries.md."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "retry_drained",
             s => s.RetriesDrained,
             (s, v) => s with { RetriesDrained = v, RetriesUnstarted = v },
             "Retries requests that a draining CockroachDB node never started. Default: 1 with flavor=cockroachdb. On "
-                + "any database, 0 also disables retries after an idle server connection is lost. See docs/retries.md."
+                + "any database, 0 also disables retries after a server connection is lost. See docs/retries.md."
         ).PerDatabase(),
         new SwitchSetting(
             "move_sessions",

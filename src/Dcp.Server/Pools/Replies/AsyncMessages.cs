@@ -64,6 +64,7 @@ internal static class AsyncMessages
             switch ((BackendCode)scanner.Type)
             {
                 case BackendCode.NoticeResponse:
+                    FinalMessages.TryRecord(server, BackendCode.NoticeResponse, body);
                     break;
                 case BackendCode.NotificationResponse:
                     server.OnNotification?.Invoke(body);

@@ -194,12 +194,18 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>
-    /// Drops a reply to one of <see cref="PendingPrependedResponses"/>. False if that statement has failed.
+    /// Drops the input's first message, a reply to one of <see cref="PendingPrependedResponses"/>. False if that
+    /// statement has failed.
     /// </summary>
     internal bool TrySkipPrependedResponse(BackendCode code)
     {
         if (code == BackendCode.CommandComplete)
             PendingPrependedResponses--;
+        if (
+            code == BackendCode.NoticeResponse
+            && new MessageCursor(Connection!.Input).TryReadResponse(out _, out var body)
+        )
+            FinalMessages.TryRecord(this, code, body);
 
         return code
             is BackendCode.ParseComplete

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Numerics;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.PreparedStatements;
@@ -16,7 +17,7 @@ namespace Dcp.Server.Pools;
 internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 {
     private readonly Reactor _firstReactor;
-    private CloseReason? _abortReason;
+    private byte[] _requestBuffer = [];
 
     internal ServerConnection(Pool pool, Reactor reactor)
     {
@@ -91,6 +92,12 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>The last error from the server was 57P01.</summary>
     internal bool HasSentShutdown { get; private set; }
 
+    /// <summary>The message with which the server has ended its session; null if there was none.</summary>
+    internal ErrorFields? FinalMessage { get; private set; }
+
+    /// <summary>The reason for <see cref="Abort"/>; null if dcp has not broken the connection.</summary>
+    internal CloseReason? AbortReason { get; private set; }
+
     /// <summary>The time of creation, as a timestamp.</summary>
     internal long StartedAt { get; }
 
@@ -139,6 +146,16 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     /// <summary>Records an error from the server.</summary>
     internal void OnError(bool isShutdown) => HasSentShutdown = isShutdown;
+
+    internal void OnFinalMessage(ErrorFields message) => FinalMessage = message;
+
+    /// <summary>Space for a copy of the present request. Its content stays unless it has to grow.</summary>
+    internal Span<byte> GetRequestBuffer(int length)
+    {
+        if (_requestBuffer.Length < length)
+            _requestBuffer = new byte[BitOperations.RoundUpToPowerOf2((uint)Math.Max(length, 512))];
+        return _requestBuffer.AsSpan(0, length);
+    }
 
     /// <summary>Drops notifications that arrived between two clients and are for neither.</summary>
     internal void DropNotifications()
@@ -232,7 +249,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>Breaks the connection while a client uses it. The client then finds it lost.</summary>
     internal void Abort(CloseReason reason)
     {
-        _abortReason = reason;
+        AbortReason = reason;
         Connection?.MarkBroken();
     }
 
@@ -240,10 +257,10 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ErrorFields ConnectionLostError =>
         ErrorFields.Fatal(
             // PostgreSQL's error for a primary that is shut down because another one replaces it.
-            _abortReason == CloseReason.HostReplaced
+            AbortReason == CloseReason.HostReplaced
                 ? SqlState.AdminShutdown
                 : SqlState.ConnectionFailure,
-            _abortReason is { } reason ? $"server connection closed: {reason}" : CloseReason.ServerLost.Text
+            AbortReason is { } reason ? $"server connection closed: {reason}" : CloseReason.ServerLost.Text
         );
 
     /// <summary>

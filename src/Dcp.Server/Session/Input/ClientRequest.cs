@@ -34,7 +34,7 @@ internal sealed class ClientRequest(ClientSession session)
 {
     private const int HeaderSize = MessageScanner.HeaderSize;
 
-    /// <summary>The input's length, the rules and the schema at the last parse. A change of any outdates it.</summary>
+    /// <summary>The input's length, the rules and the schema at the last parse.</summary>
     private int _inputLength = -1;
     private LexerRules _rules;
     private SchemaEffects? _schema;
@@ -76,6 +76,13 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>The text of the first statement, as in <see cref="RequestSql.Get"/>.</summary>
     internal ReadOnlySpan<byte> Sql => RequestSql.Get(session, Type, Body);
 
+    /// <summary>The first statement is a ROLLBACK of the whole transaction block.</summary>
+    internal bool IsRollback => _analysis.Steps is [{ Kind: StepKind.End }] && TransactionStart.IsRollback(Sql);
+
+    /// <summary>The first statement ends the transaction block, even if it fails.</summary>
+    internal bool EndsBlock =>
+        _analysis.Steps is [{ Kind: StepKind.End }, ..] && TransactionStart.IsTransactionEnd(Sql);
+
     /// <summary>The body of a single statement's Bind.</summary>
     internal ReadOnlySpan<byte> BindBody =>
         Input.Slice(Type == FrontendCode.Bind ? HeaderSize : (2 * HeaderSize) + _bodyLength, _bindLength);
@@ -101,16 +108,38 @@ internal sealed class ClientRequest(ClientSession session)
                 or FrontendCode.Terminate
             );
 
+    /// <summary>
+    /// The input ends within a message of its first request. The rest is certain to follow, and the request waits for
+    /// it, so that its plan does not depend on how its bytes arrive.
+    /// </summary>
+    internal static bool AwaitsRest(ReadOnlySpan<byte> input, int maxLength)
+    {
+        if (input.Length >= StatementHeader.MaxLength)
+            return false;
+
+        MessageCursor messages = new(input);
+        while (messages.TryRead(out var type, out _))
+        {
+            if (type != FrontendCode.Execute && !StatementHeader.AppliesTo((byte)type))
+                return false;
+        }
+
+        return !messages.Remaining.IsEmpty && StatementHeader.IsIncomplete(messages.Remaining, maxLength);
+    }
+
     /// <summary>Parses the input, unless that has happened.</summary>
     internal void Refresh()
     {
         var input = session.ToServer.IsBetweenMessages ? session.Connection.Input : default;
-        var (rules, schema) = (session.LexerRules, session.SchemaEffects);
-        if (input.Length == _inputLength && rules == _rules && ReferenceEquals(schema, _schema))
-            return;
+        if (input.Length != _inputLength)
+            Parse(input);
+    }
 
-        (_inputLength, _rules, _schema) = (input.Length, rules, schema);
-        Parse(input);
+    /// <summary>Analyzes the request again if the rules or the schema have changed while it waited.</summary>
+    internal void Revalidate()
+    {
+        if (session.LexerRules != _rules || !ReferenceEquals(session.SchemaEffects, _schema))
+            Parse(Input);
     }
 
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
@@ -138,6 +167,7 @@ internal sealed class ClientRequest(ClientSession session)
 
     private void Parse(ReadOnlySpan<byte> input)
     {
+        (_inputLength, _rules, _schema) = (input.Length, session.LexerRules, session.SchemaEffects);
         (Shape, _bodyLength) = (RequestShape.None, 0);
         Type = input.IsEmpty ? default : (FrontendCode)input[0];
         MessageCursor messages = new(input);
@@ -152,8 +182,9 @@ internal sealed class ClientRequest(ClientSession session)
         if (Type == FrontendCode.Query && !body.IsEmpty && !session.ToServer.RejectsQueries)
             (Shape, _length) = (RequestShape.Query, HeaderSize + body.Length);
         else if (CanBeginWith(input[0]))
-            Shape = TryParseSingleStatement(body, messages, maxLength)
-                ? RequestShape.SingleStatement
+            Shape =
+                TryParseSingleStatement(body, messages, maxLength) ? RequestShape.SingleStatement
+                : AwaitsRest(input, maxLength) ? RequestShape.None
                 : RequestShape.Batch;
 
         _analysis =

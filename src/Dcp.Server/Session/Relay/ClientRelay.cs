@@ -123,7 +123,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                 var isFirst = cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isBegun);
                 result =
                     StatementHeader.IsIncomplete(rest, maxLength) ? RelayResult.NeedInput
-                    : server is null || isFirst || ContinuesRequest(server, rest[0]) ? RelayResult.Accepted
+                    : server is not null && (isFirst || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
+                    : ClientRequest.AwaitsRest(rest, maxLength) ? RelayResult.NeedInput
+                    : server is null ? RelayResult.Accepted
                     : session.Lease.IsIntercepting ? RelayResult.NeedResponses
                     // After a failed COPY it is unknown which reply belongs to which request.
                     : server.Replies.NeedsResync ? RelayResult.Accepted
@@ -329,6 +331,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         {
             case (Request.FunctionCall, _) when !LargeObjects.IsLargeObjectCall(body):
                 session.StateTracker?.Record(SqlAnalysis.FunctionCall);
+                break;
+            case (Request.FunctionCall, _):
+                session.Lease.PendingCommit.AddWrite(server.Replies);
                 break;
             case (Request.Parse, null):
                 StatementRecorder.OnUntrackedParse(session, server, body, analysis);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
@@ -51,6 +52,7 @@ internal static class Relay
     }
 
     /// <summary>The reason why the server cannot receive anything now; null if it can.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static RelayResult? GetObstacle(ClientSession session, ServerConnection server) =>
         // During SUSPEND, a message that has begun is still sent to its end.
         server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
@@ -75,7 +77,7 @@ internal static class Relay
 
     /// <summary>
     /// Passes the server's input to its client. NeedServer: a standby has not run the request, which waits for the
-    /// primary.
+    /// primary. ServerLost: nothing more can come.
     /// </summary>
     /// <inheritdoc cref="ServerRelay.Run"/>
     internal static RelayResult ToClient(ClientSession session)
@@ -94,11 +96,19 @@ internal static class Relay
         session.InvalidateRequest();
         if (session.ReadRouter is { IsRelaying: true } router && router.InspectResponse(server) is { } routerResult)
             return routerResult;
+
+        // The beginning of a response that cannot end would prevent a second run.
+        var hasCopy = lease.Copy.IsValid;
+        if (hasCopy && relay.IsBetweenMessages && FinalMessages.IsLost(server))
+            return RelayResult.ServerLost;
         var result = RelayResult.InSync;
         if (!lease.AwaitsNotification || server.Replies.IsBusy)
         {
             var before = server.Connection!.Input.Length;
+            var unsent = hasCopy ? client.UnsentBytes : 0;
             result = relay.Run(server, client, session.Statements, isIntercepted);
+            if (hasCopy && client.UnsentBytes != unsent)
+                lease.Copy.Invalidate();
             session.Counters.Sent += before - server.Connection.Input.Length;
             if (relay.QueryCount > 0)
                 lease.OnQueriesCompleted(relay.QueryCount, relay.TransactionCount);
@@ -114,11 +124,7 @@ internal static class Relay
                 session.Fail(SqlState.ProtocolViolation, relay.Violation!);
                 return RelayResult.SessionEnded;
             case RelayResult.NeedInput when !server.Connection!.IsAlive:
-                // The server's last messages were passed on. An error is added only if they did not end with one.
-                if (relay.CanInsertMessage && !relay.EndedWithError)
-                    session.Fail(server.ConnectionLostError);
-                session.Finish(CloseReason.FromError(server.ConnectionLostError));
-                return RelayResult.SessionEnded;
+                return RelayResult.ServerLost;
             default:
                 return result;
         }

@@ -176,6 +176,14 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     private void ForwardNotification(ServerConnection server, Connection client, ReadOnlySpan<byte> body) =>
         client.Write(SharedNotification.BuildClientMessage(body, ClientProcessId, server.ProcessId));
 
+    /// <summary>Forgets a lost server. The client must not have received part of a message.</summary>
+    internal void OnServerLost()
+    {
+        _assembler?.Reset();
+        _scanner = new(int.MaxValue);
+        _isBuffering = _hasChangedSchema = EndedWithError = false;
+    }
+
     public void Dispose() => _assembler?.Dispose();
 
     private bool IsInEmptyMessage =>
@@ -249,7 +257,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         {
             BackendCode.ReadyForQuery or BackendCode.ParameterStatus => true,
             BackendCode.CommandComplete => length <= CommandTag.MaxLength,
-            BackendCode.ErrorResponse or BackendCode.NotificationResponse => true,
+            BackendCode.ErrorResponse or BackendCode.NoticeResponse or BackendCode.NotificationResponse => true,
             BackendCode.RowDescription or BackendCode.ParameterDescription => server.Replies.HasRewrittenReply
                 || server.Replies.First == Request.Describe,
             BackendCode.DataRow => server.Replies.HasRewrittenReply,
@@ -273,6 +281,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             case BackendCode.NotificationResponse when !body.IsEmpty:
                 _shouldForward = false;
                 return RelayResult.Accepted;
+            case BackendCode.ErrorResponse
+            or BackendCode.NoticeResponse when FinalMessages.TryRecord(server, code, body):
+                StatementTimer?.OnError(body);
+                (_shouldForward, _failedRequest) = (false, default);
+                return RelayResult.ServerLost;
             case BackendCode.CommandComplete when body.Length is > 0 and <= CommandTag.MaxLength:
                 HandleCommandComplete(server, body);
                 goto default;

@@ -100,7 +100,7 @@ internal static partial class ClientLoop
     private static bool TryLeaveQueue(ClientSession session)
     {
         // A transaction that moves cannot fail between its hosts.
-        if (session.ToServer.HasRequest(session.Connection) && !session.IsMovingTransaction)
+        if (session.ToServer.HasRequest(session.Connection) && session.ReadRouter is not { MovedTransaction: not null })
             return session.ServerPool.TryCancelWait(session.Waiter);
         session.Waiter.IsCancelRequested = false;
         return false;

@@ -19,6 +19,7 @@ internal static partial class ClientLoop
         SyncSession,
         Intercept,
         JoinRequest,
+        HandleLoss,
         CaptureState,
         Migrate,
         Transfer,
@@ -93,14 +94,13 @@ internal static partial class ClientLoop
             {
                 next = next switch
                 {
-                    NextAction.SyncSession => await SessionSync.RunAsync(session)
-                        ? NextAction.Continue
-                        : NextAction.End,
+                    NextAction.SyncSession => await SyncSessionAsync(session),
                     NextAction.Intercept => GetNextAction(
                         session,
                         await InterceptedRequest.RunAsync(session, session.Lease.PlannedSteps)
                     ),
                     NextAction.JoinRequest => GetNextAction(session, await InterceptedRequest.JoinAsync(session)),
+                    NextAction.HandleLoss => GetNextAction(session, await ServerLoss.HandleAsync(session)),
                     NextAction.CaptureState => await CaptureStateAsync(session) ? NextAction.Continue : NextAction.End,
                     NextAction.Migrate => await SessionMigration.ExportAsync(session)
                         ? NextAction.Continue
@@ -121,6 +121,13 @@ internal static partial class ClientLoop
         else
             session.End();
     }
+
+    /// <summary>Gives a new server the client's session, and the transaction that its last one has lost.</summary>
+    private static async ValueTask<NextAction> SyncSessionAsync(ClientSession session) =>
+        !await SessionSync.RunAsync(session) ? NextAction.End
+        : session is { Lease: { LostTransaction: { } lost, Server: not null } }
+            ? GetNextAction(session, await TransactionRecovery.RestoreAsync(session, lost))
+        : NextAction.Continue;
 
     private static async Task<NextAction> TransferAsync(ClientSession session)
     {
@@ -156,12 +163,12 @@ internal static partial class ClientLoop
             return session.TryFinish() ? NextAction.End : NextAction.Continue;
         }
 
-        switch (session.ToServer.Run(session))
+        switch (TransactionRecovery.IsReplayDue(session) ? RelayResult.NeedServer : session.ToServer.Run(session))
         {
             case RelayResult.NeedServer:
                 return AcquireServer(session);
             case RelayResult.Rejected:
-                BackendMessages.WriteReadyForQuery(session.Connection, TransactionStatus.Idle);
+                BackendMessages.WriteReadyForQuery(session.Connection, session.Lease.StatusWithoutServer);
                 session.Connection.Flush();
                 return NextAction.Continue;
             case var result:
@@ -175,6 +182,13 @@ internal static partial class ClientLoop
             session.Stop(stop);
         if (session.TryFinish())
             return NextAction.End;
+        if (session.Lease.LostTransaction is not null)
+        {
+            if (LocalResponder.TryRollBack(session) || TransactionRecovery.TryReject(session))
+                return NextAction.Continue;
+            session.ReadRouter?.SendToPrimary(RouteReason.Transaction, moved: null);
+        }
+
         if (session.ReadRouter is { } router && !router.TrySelectPool())
             return NextAction.Wait;
         session.OnRequest();
@@ -270,7 +284,7 @@ internal static partial class ClientLoop
         switch (plan.Path)
         {
             case RequestPath.Fast:
-                FastPath.Send(session, server, request);
+                FastPath.Send(session, server, request, plan.Steps);
                 session.Lease.ChangePath(RequestPath.Fast);
                 return session.TryFinish() ? NextAction.End : NextAction.Wait;
             case RequestPath.Intercept:
@@ -285,14 +299,17 @@ internal static partial class ClientLoop
     /// <summary>Plans a request. Unless it is intercepted, it has to be sent now.</summary>
     private static RequestPlan Begin(ClientSession session, ServerConnection server, ClientRequest request)
     {
+        request.Revalidate();
         session.ReadRouter?.Observe(server, request);
         var plan = RequestPlanner.Plan(session, server, request);
         if (plan.Path == RequestPath.Intercept)
             return plan;
 
         PreparedStatementsView.OnRequest(session, request.Analysis);
-        if (plan.Steps == RequestSteps.CopyRead)
+        if ((plan.Steps & RequestSteps.CopyRead) != 0)
             session.ReadRouter!.CopyRead(server, request);
+        else if (plan is { Steps: RequestSteps.CopyRequest, Path: RequestPath.Relay })
+            session.Lease.Copy.Save(session, server, request.Input);
         return plan;
     }
 
@@ -313,6 +330,10 @@ internal static partial class ClientLoop
     /// <param name="isBegun">The next request has been planned.</param>
     private static NextAction StepRelay(ClientSession session, ServerConnection server, bool isBegun)
     {
+        // A request that a lost server never gets cannot be in doubt.
+        if (!isBegun && !server.Replies.IsBusy && IsLostBetweenRequests(session, server))
+            return NextAction.HandleLoss;
+
         var requestResult = session.HasNoInput
             ? RelayResult.NeedInput
             : Relay.ToServer(session, isBegun, TryBeginPipelined);
@@ -337,6 +358,12 @@ internal static partial class ClientLoop
             : next;
     }
 
+    private static bool IsLostBetweenRequests(ClientSession session, ServerConnection server) =>
+        !server.CanRunQuery
+        && ServerLoss.CanSwitchServer(session)
+        && session.ToClient.IsBetweenMessages
+        && FinalMessages.IsLost(server);
+
     /// <summary>A client that is idle after a write has kept its server long enough, or the server has ended.</summary>
     private static bool HasSequenceHoldEnded(ClientSession session, ServerConnection server) =>
         server.Replies.IsInSync
@@ -359,6 +386,8 @@ internal static partial class ClientLoop
         {
             case RelayResult.SessionEnded:
                 return NextAction.End;
+            case RelayResult.ServerLost:
+                return NextAction.HandleLoss;
             case RelayResult.InSync:
                 return OnServerInSync(session);
             case RelayResult.InTransaction when session.Mode == PoolMode.Statement:

@@ -20,16 +20,20 @@ internal static class DriverPing
 
     /// <summary>The client's whole input is a statement of nothing but comments and semicolons.</summary>
     internal static bool IsPending(ClientSession session) =>
-        session.PeekRequest() is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength } request
+        session.PeekRequest() is var request
+        && !request.Analysis.HasAny(SqlTraits.Dml)
+        && request is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength }
         && IsEmpty(GetSql(request));
 
     /// <summary>Withdraws a client from the queue and answers its test. False if it has to keep waiting.</summary>
     internal static bool TryRespond(ClientSession session)
     {
+        if (!IsPending(session))
+            return false;
+
         var pool = session.ServerPool;
         if (
-            !IsPending(session)
-            || session.Mode == PoolMode.Session
+            session.Mode == PoolMode.Session
             || session.IsMovingTransaction
             || session.Migration is not null
             || session.Connection.IsCongested

@@ -44,21 +44,24 @@ internal static class FastPath
     }
 
     /// <summary>Sends the request to the server.</summary>
-    internal static void Send(ClientSession session, ServerConnection server, ClientRequest request)
+    internal static void Send(ClientSession session, ServerConnection server, ClientRequest request, RequestSteps steps)
     {
-        var (lease, length) = (session.Lease, request.Length);
+        var input = request.Input;
+        var (lease, length) = (session.Lease, input.Length);
+        if (steps == RequestSteps.CopyRequest)
+            lease.Copy.Save(session, server, input);
         ref readonly var analysis = ref request.Analysis;
         session.Retry?.OnUnrecordedInput();
         if (request.Shape == RequestShape.Query)
         {
             lease.PrependedSync?.Send(server, request);
-            StatementRecorder.OnQuerySent(session, server, analysis, request.Body);
-            server.Connection!.Write(request.Input);
+            StatementRecorder.OnQuerySent(session, server, analysis, input[MessageScanner.HeaderSize..]);
+            server.Connection!.Write(input);
         }
         else
         {
             lease.PrependedSync?.Send(server, request, CanShareTransaction(session, analysis));
-            SendStatement(session, server, request);
+            SendStatement(session, server, request, input);
         }
 
         if (
@@ -86,14 +89,19 @@ internal static class FastPath
             ? !analysis.IsPlain
             : analysis.Steps is [{ Kind: StepKind.End }] && tracker.PendingSettings is not { HasDirectChanges: true };
 
-    private static void SendStatement(ClientSession session, ServerConnection server, ClientRequest request)
+    private static void SendStatement(
+        ClientSession session,
+        ServerConnection server,
+        ClientRequest request,
+        ReadOnlySpan<byte> input
+    )
     {
         var (statements, output) = (session.Statements!, server.Connection!);
         ref readonly var analysis = ref request.Analysis;
         var bind = request.BindBody;
 
         // One of dcp's probes may go before the Sync.
-        var messages = analysis.IsPlain ? request.Input : request.Input[..^MessageScanner.HeaderSize];
+        var messages = analysis.IsPlain ? input : input[..^MessageScanner.HeaderSize];
         if (request.Type == FrontendCode.Parse)
         {
             statements.HandleUnnamedParse(server, request.Body[1..], isComplete: true, analysis);

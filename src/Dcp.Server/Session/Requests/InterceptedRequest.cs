@@ -27,7 +27,8 @@ internal static class InterceptedRequest
 
     /// <summary>
     /// Runs the next request, or one of the steps before it. InSync, InTransaction: the request is answered.
-    /// NeedServer, NextRequest: it is still in the input, and has to be planned again.
+    /// NeedServer, NextRequest: it is still in the input, and has to be planned again. Otherwise ServerLost or
+    /// SessionEnded.
     /// </summary>
     internal static async Task<RelayResult> RunAsync(ClientSession session, RequestSteps steps)
     {
@@ -60,6 +61,8 @@ internal static class InterceptedRequest
         do
         {
             var retry = session.EnsureRetry().TryBegin(server, session.PeekRequest()) ? session.Retry : null;
+            if (Has(steps, RequestSteps.CopyRequest))
+                lease.Copy.Save(session, server, session.PeekRequest().Input);
             await using var pids = Has(steps, RequestSteps.RewritePids)
                 ? await BackendPidRewriter.BeginAsync(session)
                 : null;
@@ -196,17 +199,8 @@ internal static class InterceptedRequest
                 return await retry!.RunAsync(server);
             if (decision == RequestRetry.Decision.Forward)
             {
-                // In a batch without its Sync, the server has only answered dcp's own queries. The next messages wait
-                // for those responses.
-                if (!server.Replies.IsBatchOpen)
-                {
-                    retry?.End();
-                    retry = null;
-                }
-
                 var pendingCount = server.Replies.Count;
-                var result = Relay.ToClient(session);
-                if (result is RelayResult.SessionEnded or RelayResult.ResponseComplete)
+                if (ForwardResponse(session, server, ref retry) is { } result)
                     return result;
                 // Messages that waited for a response can now be sent.
                 if (server.Replies.Count != pendingCount)
@@ -217,5 +211,33 @@ internal static class InterceptedRequest
                 return RelayResult.SessionEnded;
             await session.Signal.WaitAsync();
         }
+    }
+
+    /// <summary>Passes on the part of the response that has arrived. Null if more is to come.</summary>
+    /// <param name="retry">Becomes null once the request cannot run again.</param>
+    private static RelayResult? ForwardResponse(ClientSession session, ServerConnection server, ref RequestRetry? retry)
+    {
+        if (retry is not null && FinalMessages.IsLost(server))
+            return RelayResult.ServerLost;
+
+        // The rest of a batch without its Sync waits for the responses to dcp's own queries.
+        if (!server.Replies.IsBatchOpen)
+        {
+            retry?.End();
+            retry = null;
+        }
+
+        var unsent = session.Connection.UnsentBytes;
+        var result = Relay.ToClient(session);
+        if (retry is not null && session.Connection.UnsentBytes != unsent)
+        {
+            // The responses to the batch's earlier statements came before them.
+            retry.StopRecording();
+            retry = null;
+        }
+
+        return result is RelayResult.SessionEnded or RelayResult.ServerLost or RelayResult.ResponseComplete
+            ? result
+            : null;
     }
 }

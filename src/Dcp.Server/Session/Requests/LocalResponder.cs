@@ -19,7 +19,14 @@ internal static class LocalResponder
     internal static bool TryRespond(ClientSession session, ClientRequest request)
     {
         ref readonly var analysis = ref request.Analysis;
-        if (!IsValid(session, request, out var format) || ComputeOverrides(session, analysis) is not { } result)
+        var commandCount = 0;
+        foreach (var step in analysis.Steps)
+            commandCount += step.Tag is null ? 0 : 1;
+
+        if (
+            !IsValid(session, request, commandCount, out var format)
+            || ComputeOverrides(session, analysis) is not { } result
+        )
             return false;
 
         var before = session.Connection.UnsentBytes;
@@ -29,6 +36,23 @@ internal static class LocalResponder
         session.OnOverridesChanged(result);
         session.OnRequest();
         Complete(session, request, before);
+        return true;
+    }
+
+    /// <summary>Answers the ROLLBACK of a <see cref="LostTransaction"/> without waiting for a server.</summary>
+    internal static bool TryRollBack(ClientSession session)
+    {
+        var request = session.PeekRequest();
+        if (request is not { IsSimple: true, IsRollback: true } || !IsValid(session, request, commandCount: 1, out _))
+            return false;
+
+        var before = session.Connection.UnsentBytes;
+        Acknowledge(session, request, returnsRows: false);
+        BackendMessages.WriteCommandComplete(session.Connection, "ROLLBACK");
+        Complete(session, request, before);
+        session.Retry?.StopRecording();
+        session.Lease.SetLostTransaction(null);
+        session.BecomeIdle();
         return true;
     }
 
@@ -68,7 +92,7 @@ internal static class LocalResponder
 
     /// <summary>The database would accept the request's messages.</summary>
     /// <param name="format">The format of the result.</param>
-    private static bool IsValid(ClientSession session, ClientRequest request, out short format)
+    private static bool IsValid(ClientSession session, ClientRequest request, int commandCount, out short format)
     {
         format = 0;
         var sql = request.Sql;
@@ -76,10 +100,6 @@ internal static class LocalResponder
             return sql.IndexOf((byte)0) == sql.Length - 1;
 
         // The database rejects several statements, and parameters that the statement does not have.
-        var commandCount = 0;
-        foreach (var step in request.Analysis.Steps)
-            commandCount += step.Tag is null ? 0 : 1;
-
         if (
             session.TrackedStatements is null
             || (request.Type == FrontendCode.Bind && request.StatementName.IsEmpty)

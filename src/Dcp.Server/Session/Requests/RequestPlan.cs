@@ -1,6 +1,6 @@
 namespace Dcp.Server.Session;
 
-/// <summary>dcp's actions around a request, in their order. All but the last need it to be intercepted.</summary>
+/// <summary>dcp's actions around a request, in their order. All but the copies need it to be intercepted.</summary>
 [Flags]
 internal enum RequestSteps : ushort
 {
@@ -47,6 +47,9 @@ internal enum RequestSteps : ushort
 
     /// <summary>A read for a standby is copied, in case the primary has to run it.</summary>
     CopyRead = 1 << 13,
+
+    /// <summary>A read or a BEGIN is copied, in case its server is lost (<see cref="RequestCopy"/>).</summary>
+    CopyRequest = 1 << 14,
 }
 
 internal readonly record struct RequestPlan(RequestPath Path, RequestSteps Steps);

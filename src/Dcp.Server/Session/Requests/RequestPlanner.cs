@@ -18,8 +18,10 @@ internal static class RequestPlanner
         var steps = PlanForSession(session, server, request);
         if (!request.Analysis.IsPlain)
             steps |= PlanForStatement(session, server, request);
+        else if (!request.Analysis.HasAny(PendingCommit.WriteTraits) && server.Replies.IsInSync)
+            steps |= RequestSteps.CopyRequest;
 
-        var isIntercepted = (steps & ~RequestSteps.CopyRead) != 0;
+        var isIntercepted = (steps & ~(RequestSteps.CopyRead | RequestSteps.CopyRequest)) != 0;
         if (
             request.Shape == RequestShape.Query
             && (isIntercepted || (!request.Analysis.IsPlain && session.StateTracker is not null))

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Dcp.Server.Pools;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -17,6 +18,9 @@ internal struct BufferedResponse
 
     /// <summary>The response is complete, with nothing behind it.</summary>
     internal bool IsComplete { get; private set; }
+
+    /// <summary>The response is complete. The server's final message may follow it.</summary>
+    internal bool HasEnded { get; private set; }
 
     /// <summary>
     /// More of the response can be awaited. False if it is too long, is part of a COPY or changes parameters.
@@ -79,7 +83,8 @@ internal struct BufferedResponse
         }
 
         response.Hash = hash?.GetHashAndReset();
-        response.IsComplete = canBuffer && isReady && offset == input.Length;
+        response.HasEnded = canBuffer && isReady;
+        response.IsComplete = response.HasEnded && offset == input.Length;
         response.IsPartial = canBuffer && !isReady && server.Connection.IsAlive;
         return response;
     }
@@ -93,21 +98,61 @@ internal struct BufferedResponse
         var input = server.Connection!.Input;
         for (MessageCursor messages = new(input); messages.TryReadResponse(out var code, out var body); )
         {
-            while (server.Replies.TryDequeueSynthetic(out _)) { }
-
-            if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
-                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-
-            var isExpected =
-                code == BackendCode.ReadyForQuery
-                    ? body is [var ready] && server.Replies.OnReadyForQuery((TransactionStatus)ready)
-                    : server.Replies.OnResponse(code);
-            if (!isExpected)
+            if (!TryRecordReply(server, code, body, clientStatements: null))
                 break;
         }
 
         server.Connection.Consume(input.Length);
         return server.Replies is { IsBusy: false, NeedsResync: false };
+    }
+
+    /// <summary>
+    /// Consumes the messages that have arrived of a replayed request's response, and adds them to the hash. Unlike
+    /// <see cref="Peek"/>, this lets a batch continue that waits for the replies to dcp's own messages.
+    /// </summary>
+    internal void Consume(ClientSession session, ServerConnection server, bool isQuery, IncrementalHash? hash)
+    {
+        var connection = server.Connection!;
+        MessageScanner scanner = new(int.MaxValue);
+        var canBuffer = true;
+        while (canBuffer && !HasEnded && scanner.TryReadComplete(connection.Input, out var length))
+        {
+            var code = (BackendCode)scanner.Type;
+            var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
+            canBuffer =
+                !FinalMessages.TryRecord(server, code, body)
+                && TryRecordReply(server, code, body, session.Statements?.ClientStatements);
+            var isInternal =
+                code == BackendCode.ParameterStatus
+                    ? server.AwaitsParameterStatus
+                    : server.Replies.WasInternal && code != BackendCode.ErrorResponse;
+            canBuffer = canBuffer && (isInternal || TryAddMessage(code, body, isQuery, hash));
+            HasEnded = canBuffer && code == BackendCode.ReadyForQuery && !server.Replies.IsBusy;
+            connection.Consume(length);
+        }
+
+        IsPartial = canBuffer && !HasEnded && connection.IsAlive && connection.Input.Length <= MaxLength;
+        Hash = IsPartial ? null : hash?.GetHashAndReset();
+    }
+
+    /// <summary>Tracks a message that the client does not get. False if it matches no request.</summary>
+    private static bool TryRecordReply(
+        ServerConnection server,
+        BackendCode code,
+        ReadOnlySpan<byte> body,
+        ClientStatements? clientStatements
+    )
+    {
+        while (server.Replies.TryDequeueSynthetic(out _)) { }
+
+        if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
+            server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+        if (server.Replies.First == Request.Describe && clientStatements is not null)
+            server.Replies.OnDescription(code, body, clientStatements);
+
+        return code == BackendCode.ReadyForQuery
+            ? body is [var ready] && server.Replies.OnReadyForQuery((TransactionStatus)ready)
+            : server.Replies.OnResponse(code);
     }
 
     /// <summary>False if the response cannot be held.</summary>

@@ -172,6 +172,10 @@ internal sealed class RequestRetry(ClientSession session)
             return end;
         if ((_possibleReasons & ~(RetryReasons.ClosedWhileIdle | RetryReasons.NodeDraining)) == 0)
             return Decision.Forward;
+
+        // ServerLoss decides about this, and needs the record.
+        if (!IsPossible(RetryReasons.StandbyRejected) && FinalMessages.IsLost(server))
+            return Decision.Forward;
         var hash = IsPossible(RetryReasons.TransactionConflict)
             ? _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
@@ -217,6 +221,31 @@ internal sealed class RequestRetry(ClientSession session)
         Requeue();
         return RelayResult.NextRequest;
     }
+
+    /// <summary>Counts a replay after the loss of a server. False if the transaction cannot run again.</summary>
+    internal bool TryCountReplay()
+    {
+        if (!IsRecording || _retryCount >= session.Pool!.Settings.RetryTransactions)
+            return false;
+        _retryCount++;
+        return true;
+    }
+
+    /// <summary>Puts the request of a lost server back into the input. False if it cannot run again.</summary>
+    internal bool TryRequeueAfterLoss()
+    {
+        if (!IsBuffering || _sentBytes > _requests.Current.Length || !TryCountReplay())
+            return false;
+        session.Counters.RequestRetries += _requests.CompletedCount == 0 ? 1 : 0;
+        RepeatedRequest.ForgetPrepared(session, null, _requests.Current[.._sentBytes]);
+        _livenessProbe.End();
+        Requeue();
+        return true;
+    }
+
+    /// <inheritdoc cref="TransactionReplay.RunAsync"/>
+    internal Task<TransactionReplay.Outcome> ReplayAsync(ServerConnection server) =>
+        TransactionReplay.RunAsync(session, server, _requests, _hash);
 
     /// <summary>The response goes to the client.</summary>
     internal void End()
@@ -329,7 +358,7 @@ internal sealed class RequestRetry(ClientSession session)
             session.Counters.TransactionsRecovered++;
 
         // What is committed must not run twice.
-        if (response is { IsComplete: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle })
+        if (response is { HasEnded: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle })
             _requests.CompleteCurrent(hash);
         else
             IsRecording = false;
@@ -418,13 +447,13 @@ internal sealed class RequestRetry(ClientSession session)
                 return RetryOnAnotherServer(server.CloseReason ?? CloseReason.ServerClosed);
             }
 
-            switch (await TransactionReplay.RunAsync(session, server, _requests, _hash))
+            switch (await ReplayAsync(server))
             {
                 case TransactionReplay.Outcome.Same:
                     RepeatedRequest.ForgetPrepared(session, server, _requests.Current);
                     Requeue();
                     return RelayResult.NextRequest;
-                case TransactionReplay.Outcome.Different:
+                case TransactionReplay.Outcome.Different or TransactionReplay.Outcome.ServerLost:
                     return null;
                 case TransactionReplay.Outcome.SessionEnded:
                     return RelayResult.SessionEnded;

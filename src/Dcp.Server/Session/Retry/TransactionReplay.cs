@@ -17,6 +17,7 @@ internal static class TransactionReplay
         /// <summary>The transaction has failed with 40001 again.</summary>
         Conflict,
         Different,
+        ServerLost,
 
         /// <summary>The session has ended.</summary>
         SessionEnded,
@@ -31,16 +32,24 @@ internal static class TransactionReplay
     )
     {
         if (!await TrySetStatusAsync(server, TransactionStatus.Idle))
-            return Outcome.Different;
+            return FinalMessages.IsLost(server) ? Outcome.ServerLost : Outcome.Different;
         for (var i = 0; i < recorded.CompletedCount; i++)
         {
             var request = recorded.Get(i, out var expectedHash);
             var isQuery = request[0] == (byte)FrontendCode.Query;
             RepeatedRequest.ForgetPrepared(session, server, request);
+            var end = session.ConsumedBytes;
             session.PrependInput(request);
             session.ToServer.BeginIntercepted(QueryRewriter.TrySend(session, server));
             if (await SendAndReadAsync(session, server, isQuery, hash) is not { } response)
                 return Outcome.SessionEnded;
+            if (!response.HasEnded)
+            {
+                // The part that was not sent must not be taken for the client's next request.
+                session.ConsumeInput(Math.Max(0, end - session.ConsumedBytes));
+                return await AbandonAsync(session, server);
+            }
+
             if (response.Error?.SqlState == SqlState.SerializationFailure)
                 return Outcome.Conflict;
             session.Waiter.IsCancelRequested |= response.Error?.SqlState == SqlState.QueryCanceled;
@@ -79,31 +88,32 @@ internal static class TransactionReplay
         IncrementalHash? hash
     )
     {
+        BufferedResponse response = default;
         while (true)
         {
             if (Relay.SendIntercepted(session) == RelayResult.SessionEnded)
                 return null;
-            if (server.Replies.IsBatchOpen)
-            {
-                // dcp's own queries to the server have to be answered before the rest is sent.
-                var pendingCount = server.Replies.Count;
-                if (Relay.ToClient(session) == RelayResult.SessionEnded)
-                    return null;
-                if (server.Replies.Count != pendingCount)
-                    continue;
-            }
-            else if (BufferedResponse.Peek(server, isQuery, hash) is { IsPartial: false } response)
-            {
-                if (response.IsComplete)
-                    return BufferedResponse.TryDiscard(server) ? response : default;
-                // This response differs from the first one, whatever else arrives.
-                await ServerQuery.DiscardResponseAsync(server, session.Settings!.QueryTimeout);
-                return default(BufferedResponse);
-            }
+            var pendingCount = server.Replies.Count;
+            response.Consume(session, server, isQuery, hash);
+            if (!response.IsPartial)
+                return response;
 
+            // Messages that waited for a response can now be sent.
+            if (server.Replies.Count != pendingCount)
+                continue;
             if (session.TryFinish())
                 return null;
             await session.Signal.WaitAsync();
         }
+    }
+
+    /// <summary>Drops the rest of a response that differs from the first one, whatever else arrives.</summary>
+    private static async Task<Outcome> AbandonAsync(ClientSession session, ServerConnection server)
+    {
+        if (server.FinalMessage is not null || !server.Connection!.IsAlive)
+            return Outcome.ServerLost;
+        if (server.Replies is { IsBusy: true, IsBatchOpen: false })
+            await ServerQuery.DiscardResponseAsync(server, session.Settings!.QueryTimeout);
+        return Outcome.Different;
     }
 }

@@ -1,0 +1,57 @@
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// The message with which a server ends its session: a fatal error, or the warning of a PostgreSQL process that has to
+/// quit at once. Nothing follows it, so the server counts as lost before its connection closes.
+/// </summary>
+internal static class FinalMessages
+{
+    /// <summary>Records the message in <see cref="ServerConnection.FinalMessage"/>, if it is a final one.</summary>
+    /// <param name="isDrained">The node has closed the connection. Its shutdown error is not marked as fatal.</param>
+    internal static bool TryRecord(
+        ServerConnection server,
+        BackendCode code,
+        ReadOnlySpan<byte> body,
+        bool isDrained = false
+    )
+    {
+        // Text searches come first, because errors and notices may be frequent.
+        var isShutdown = code == BackendCode.ErrorResponse && ShutdownError.Matches(body);
+        var isCandidate =
+            code == BackendCode.NoticeResponse
+                ? body.IndexOf("\0Rquickdie\0"u8) >= 0
+                : code == BackendCode.ErrorResponse
+                    && (isShutdown || body.IndexOf("FATAL\0"u8) >= 0 || body.IndexOf("PANIC\0"u8) >= 0);
+        if (!isCandidate || !ErrorFields.TryParse(body, out var message))
+            return false;
+        if (code == BackendCode.ErrorResponse && !message!.IsFatal && !(isShutdown && isDrained))
+            return false;
+
+        server.OnError(isShutdown);
+        server.OnFinalMessage(message!);
+        return true;
+    }
+
+    /// <summary>
+    /// The server is lost, and its input has no further ReadyForQuery. Consumes nothing. The input must begin with a
+    /// message.
+    /// </summary>
+    internal static bool IsLost(ServerConnection server)
+    {
+        for (
+            MessageCursor messages = new(server.Connection!.Input);
+            messages.TryReadResponse(out var code, out var body);
+
+        )
+        {
+            if (code == BackendCode.ReadyForQuery)
+                return false;
+            if (TryRecord(server, code, body, isDrained: !server.Connection.IsAlive && server.Dialect.DrainsNodes))
+                return true;
+        }
+
+        return server.FinalMessage is not null || !server.Connection.IsAlive;
+    }
+}

@@ -1,0 +1,130 @@
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using Dcp.Client;
+using Dcp.Net;
+using Dcp.Net.Tls;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Finds the <see cref="LossCause"/> of a server. PostgreSQL sends the same error for a shutdown as for
+/// pg_terminate_backend, and a crash looks like a broken connection. So dcp asks the host whether it accepts
+/// connections, as pg_isready does. One for each host, which shares the evidence among its servers. Any thread.
+/// </summary>
+internal sealed class LossInvestigator
+{
+    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time within which the servers of a failing host are lost.</summary>
+    private static readonly TimeSpan s_evidenceLifetime = TimeSpan.FromSeconds(5);
+
+    private static readonly ConditionalWeakTable<TargetState, LossInvestigator> s_byHost = [];
+
+    /// <summary>The last times at which the host rejected a probe, and was known to shut down.</summary>
+    private long _downAt = long.MinValue;
+    private long _shutdownAt = long.MinValue;
+
+    /// <summary>On the server's reactor. Takes at most a probe's time.</summary>
+    internal static Task<LossCause> FindCauseAsync(ServerConnection server) =>
+        (server.TargetState is { } host ? s_byHost.GetOrCreateValue(host) : new()).InvestigateAsync(server);
+
+    private async Task<LossCause> InvestigateAsync(ServerConnection server)
+    {
+        if (server.FinalMessage is not { } message)
+            return await InvestigateSilentLossAsync(server);
+
+        // The leader of a parallel query gets this too, after its worker has crashed.
+        if (message.SqlState == SqlState.CrashShutdown)
+            return LossCause.Crash;
+        if (message.SqlState != SqlState.AdminShutdown)
+            return LossCause.Terminated;
+
+        // An overloaded host may not answer, and that is just when queries are terminated.
+        if (message.IsFatal && !server.Dialect.DrainsNodes && await IsHostUpAsync(server) != false)
+            return LossCause.Terminated;
+        Volatile.Write(ref _shutdownAt, server.Reactor.Now);
+        return LossCause.HostStopped;
+    }
+
+    private async Task<LossCause> InvestigateSilentLossAsync(ServerConnection server)
+    {
+        if (server.AbortReason is { } reason)
+            return reason == CloseReason.UnexpectedResponse ? LossCause.Terminated : LossCause.HostStopped;
+        if (server.Connection!.Error == SocketError.TimedOut)
+            return LossCause.HostStopped;
+
+        var isUp = await IsHostUpAsync(server);
+        if (isUp != false && !server.Dialect.ReportsTermination)
+            return LossCause.Terminated;
+
+        // A process that is interrupted while it sends has no final message.
+        return isUp == true ? LossCause.Network
+            : AppliesTo(server, Volatile.Read(ref _shutdownAt)) ? LossCause.HostStopped
+            : LossCause.Crash;
+    }
+
+    private static bool AppliesTo(ServerConnection server, long evidenceAt) =>
+        evidenceAt > server.ConnectedAt && server.Reactor.Elapsed(evidenceAt, server.Reactor.Now) < s_evidenceLifetime;
+
+    /// <summary>Null if the host does not answer.</summary>
+    private async Task<bool?> IsHostUpAsync(ServerConnection server)
+    {
+        if (AppliesTo(server, Volatile.Read(ref _downAt)))
+            return false;
+        var isUp = await ProbeAsync(server);
+        if (isUp == false)
+            Volatile.Write(ref _downAt, server.Reactor.Now);
+        return isUp;
+    }
+
+    private static async Task<bool?> ProbeAsync(ServerConnection server)
+    {
+        var (pool, target, endPoint) = (server.Pool, server.Target!, server.EndPoint!);
+        SharedDeadline deadline = new(server.Reactor.Clock, s_probeTimeout);
+        var result = await ServerConnector.OpenAsync(
+            pool.Set.Registry,
+            server.Reactor,
+            target,
+            endPoint,
+            pool.User.Name,
+            server.Connection is TlsConnection ? Encryption.Required : Encryption.None,
+            s_probeTimeout
+        );
+        if (result.Connection is not { } connection)
+        {
+            // A Unix socket disappears with its server.
+            var isRefused =
+                result.ConnectError is { } error
+                && (target.IsUnix || error == ConnectError.Describe(SocketError.ConnectionRefused, endPoint));
+            return isRefused || result.Error == CloseReason.NoSslResponse ? false : null;
+        }
+
+        Signal signal = new(server.Reactor);
+        connection.Owner = signal;
+        FrontendMessages.WriteStartupMessage(
+            connection,
+            StartupCode.Protocol30,
+            [new("user", pool.User.Name), new("database", pool.Database.Config.DbName)]
+        );
+        connection.Flush();
+        using Deadline timeout = new(signal, deadline.Remaining);
+        bool? isUp;
+        while ((isUp = ReadResponse(connection)) is null && !timeout.IsExpired)
+            await signal.WaitAsync();
+        connection.Close();
+        return isUp;
+    }
+
+    /// <summary>Any response but "cannot connect now" comes from a host that is up. Null before it arrives.</summary>
+    private static bool? ReadResponse(Connection connection)
+    {
+        if (!new MessageCursor(connection.Input).TryReadResponse(out var code, out var body))
+            return connection.IsAlive ? null : false;
+        return code != BackendCode.ErrorResponse
+            || !ErrorFields.TryParse(body, out var error)
+            || error!.SqlState is not (SqlState.CannotConnectNow or SqlState.AdminShutdown or SqlState.CrashShutdown);
+    }
+}

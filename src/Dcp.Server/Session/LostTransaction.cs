@@ -1,0 +1,16 @@
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// A transaction block that its client believes to be open, although it was rolled back with its lost server. The
+/// client has no server until its next request, which <see cref="TransactionRecovery"/> handles.
+/// </summary>
+/// <param name="Status">The status that the client knows.</param>
+/// <param name="Error">The error that is due unless a replay succeeds; null once the client has had one.</param>
+/// <param name="CanReplay">All its requests are recorded, and may run again.</param>
+internal sealed record LostTransaction(TransactionStatus Status, ErrorFields? Error, bool CanReplay)
+{
+    /// <summary>The client has had an error, and has to end the block.</summary>
+    internal static LostTransaction Failed { get; } = new(TransactionStatus.Failed, null, CanReplay: false);
+}

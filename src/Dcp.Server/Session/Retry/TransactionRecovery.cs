@@ -1,0 +1,116 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Continues a <see cref="LostTransaction"/> at its client's next request. The transaction is replayed on another
+/// server, or the request gets an error and the block has failed, as after any other error.
+/// </summary>
+internal static class TransactionRecovery
+{
+    /// <summary>
+    /// A request has begun to arrive, and the replay must start before any part of it is consumed, because the recorded
+    /// requests are put in front of it.
+    /// </summary>
+    internal static bool IsReplayDue(ClientSession session) =>
+        session
+            is {
+                Lease.LostTransaction.CanReplay: true,
+                ToServer.IsBetweenMessages: true,
+                Connection.Input: [var type, ..]
+            }
+        && ClientRequest.CanBeginWith(type)
+        && type != (byte)FrontendCode.Sync;
+
+    /// <summary>
+    /// Answers the next request with the error that is due, which needs no server. False if the request needs one.
+    /// </summary>
+    internal static bool TryReject(ClientSession session)
+    {
+        if (session.PeekRequest().IsRollback)
+            session.Lease.SetLostTransaction(LostTransaction.Failed);
+        else if (!session.ToServer.IsBetweenMessages)
+            session.Lease.SetLostTransaction(session.Lease.LostTransaction! with { CanReplay = false });
+        if (session.Lease.LostTransaction is not { Error: { } error, CanReplay: false })
+            return false;
+
+        session.Host.Log.ClientError(session.LogName, error.Message);
+        session.Counters.TransactionRetriesExhausted += error.SqlState == SqlState.SerializationFailure ? 1 : 0;
+        session.RejectRequest(error);
+        return true;
+    }
+
+    /// <summary>
+    /// Brings a new server, which has the client's settings, into the transaction that the client expects. NextRequest:
+    /// that has succeeded. NeedServer: it has not, and the lease is over. Otherwise ServerLost or SessionEnded.
+    /// </summary>
+    internal static async Task<RelayResult> RestoreAsync(ClientSession session, LostTransaction lost)
+    {
+        var server = session.Lease.Server!;
+        var result = lost.CanReplay
+            ? await ReplayAsync(session, server, lost)
+            : await BeginFailedAsync(session, server);
+        if (result == RelayResult.NextRequest)
+            session.Lease.SetLostTransaction(null);
+        return result;
+    }
+
+    private static async Task<RelayResult> BeginFailedAsync(ClientSession session, ServerConnection server)
+    {
+        if (await TransactionReplay.TrySetStatusAsync(server, TransactionStatus.Failed))
+        {
+            session.Lease.MarkUsed();
+            return RelayResult.NextRequest;
+        }
+
+        return
+            SessionSync.TryAnotherServer(session, CloseReason.LostDuringRetry, isTainted: false)
+            || session.Lease.Fail(CloseReason.LostDuringRetry, null)
+            ? RelayResult.NeedServer
+            : RelayResult.SessionEnded;
+    }
+
+    private static async Task<RelayResult> ReplayAsync(
+        ClientSession session,
+        ServerConnection server,
+        LostTransaction lost
+    )
+    {
+        session.Counters.TransactionRetries++;
+        session.Lease.ChangePath(RequestPath.Intercept);
+        var outcome = await session.Retry!.ReplayAsync(server);
+        session.Lease.ChangePath(RequestPath.Relay);
+        switch (outcome)
+        {
+            case TransactionReplay.Outcome.SessionEnded:
+                return RelayResult.SessionEnded;
+            case TransactionReplay.Outcome.ServerLost:
+                return RelayResult.ServerLost;
+            case TransactionReplay.Outcome.Same:
+                // No command tag of the replay has confirmed its SET statements.
+                session.StateTracker?.PendingSettings?.MarkUnconfirmed();
+                return RelayResult.NextRequest;
+        }
+
+        // The server may have statements for tables that the rollback removes.
+        session.ActiveStatements?.OnTransactionEnded();
+        session.Lease.SetLostTransaction(
+            lost with
+            {
+                CanReplay = false,
+                Error = TakeCancelError(session) ?? lost.Error,
+            }
+        );
+        session.DiscardServer(CloseReason.ReplayDiffered);
+        return RelayResult.NeedServer;
+    }
+
+    private static ErrorFields? TakeCancelError(ClientSession session)
+    {
+        var isCanceled = session.Waiter.IsCancelRequested;
+        session.Waiter.IsCancelRequested = false;
+        return isCanceled ? ClientSession.CanceledError : null;
+    }
+}

@@ -1,0 +1,423 @@
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Tests.Simulation;
+
+/// <summary>
+/// Clients survive the loss of their server. In the scripted database, <c>values</c> is a read, and <c>notify</c> a
+/// write whose commits are counted.
+/// </summary>
+[WholeMessages("A request is repeated only if the client has received none of its response.")]
+public sealed class ServerLossTests
+{
+    private const string Read = "values read 0 1 3";
+    private const string Write = "notify log, 'once'";
+    private const string Replays = "retry_transactions=3";
+
+    private static readonly ErrorFields s_terminated = ErrorFields.Fatal(
+        SqlState.AdminShutdown,
+        "terminating connection due to administrator command"
+    );
+
+    public enum Fault
+    {
+        FastShutdown,
+        ImmediateShutdown,
+        BrokenConnection,
+        HostCrash,
+        ProcessCrash,
+    }
+
+    [Theory]
+    [InlineData(Read, Fault.FastShutdown, false)]
+    [InlineData(Read, Fault.FastShutdown, true)]
+    [InlineData(Read, Fault.ImmediateShutdown, false)]
+    [InlineData(Read, Fault.BrokenConnection, true)]
+    [InlineData("begin", Fault.FastShutdown, false)]
+    [InlineData("begin", Fault.HostCrash, true)]
+    [InlineData("begin", Fault.ProcessCrash, false)]
+    public async Task A_read_or_a_begin_is_repeated_by_default(string sql, Fault fault, bool isExtended)
+    {
+        await using var world = Start();
+        var client = world.Login();
+        client.Execute("set app.tenant to 7");
+        client.Execute("echo the server has the setting");
+
+        var response = Interrupt(world, client, sql, fault, isExtended);
+
+        Assert.Equal(sql == Read ? "SELECT 1" : "BEGIN", response.Tag);
+        Assert.Empty(response.Notices);
+        Assert.Equal("7", client.Execute("show app.tenant").Row);
+        Assert.Equal(1, GetCounters(world).RequestRetries);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_read_is_repeated_only_once()
+    {
+        await using var world = Start();
+        var client = world.Login();
+        world.Database.HangOn = Read;
+        client.SendQuery(Read);
+        for (var i = 0; i < 2; i++)
+        {
+            world.AdvanceSeconds(2);
+            Inject(world, Fault.FastShutdown);
+        }
+
+        AssertError(client.ReadResponse(), "08006", "rolled back", TransactionStatus.Idle);
+        Assert.Equal(2, world.Database.GetExecuted(Read).Count());
+        Assert.Equal("fine", client.Execute("echo fine").Row);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("", Fault.HostCrash)]
+    [InlineData("", Fault.ProcessCrash)]
+    [InlineData(Replays, Fault.HostCrash)]
+    [InlineData(Replays, Fault.ProcessCrash)]
+    public async Task A_statement_that_may_have_crashed_its_host_does_not_run_again(string entry, Fault fault)
+    {
+        await using var world = Start(entry);
+        var client = world.Login();
+
+        AssertError(Interrupt(world, client, Read, fault), "08006", "rolled back", TransactionStatus.Idle);
+        client.Execute("begin");
+        AssertError(Interrupt(world, client, Read, fault), "08006", "rolled back", TransactionStatus.Failed);
+
+        Assert.Equal(2, world.Database.GetExecuted(Read).Count());
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData(Replays, false)]
+    [InlineData(Replays, true)]
+    public async Task A_terminated_session_stays_terminated(string entry, bool isIdleInTransaction)
+    {
+        await using var world = Start(entry);
+        var client = world.Login();
+        world.Database.HangOn = Read;
+        client.SendQuery(isIdleInTransaction ? "begin" : Read);
+        world.Run();
+
+        world.Database.Backends[0].Kill(s_terminated);
+        world.AdvanceSeconds(5);
+
+        Assert.Equal(
+            ("57P01", s_terminated.Message, "The transaction was rolled back."),
+            (client.Fatal?.SqlState, client.Fatal?.Message, client.Fatal?.Detail)
+        );
+        Assert.True(client.IsClosed);
+        Assert.Single(world.Database.GetExecuted(isIdleInTransaction ? "begin" : Read));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_host_that_is_too_slow_to_answer_is_not_taken_for_one_that_shuts_down()
+    {
+        await using var world = Start();
+        var client = world.Login();
+        (world.Database.HangOn, world.Database.LoginDelay) = (Read, TimeSpan.FromSeconds(3));
+        client.SendQuery(Read);
+        world.Run();
+
+        world.Database.Backends[0].Kill(s_terminated);
+        world.AdvanceSeconds(10);
+
+        Assert.Equal("57P01", client.Fatal?.SqlState);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("", Write)]
+    [InlineData(Replays, Write)]
+    [InlineData("", "commit")]
+    [InlineData(Replays, "commit")]
+    [InlineData(Replays, "prepare transaction 'x'")]
+    [InlineData(Replays, "with gone as (delete from t returning 1) select 1")]
+    public async Task A_request_that_may_have_committed_is_reported_as_unknown(string entry, string sql)
+    {
+        await using var world = Start(entry);
+        var client = world.Login();
+        if (sql is "commit" or "prepare transaction 'x'")
+            client.Execute("begin");
+
+        AssertError(
+            Interrupt(world, client, sql, Fault.FastShutdown),
+            "08007",
+            "outcome unknown",
+            TransactionStatus.Idle
+        );
+
+        Assert.Single(world.Database.GetExecuted(sql));
+        Assert.Equal("fine", client.Execute("echo fine").Row);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(true, "rollback")]
+    [InlineData(false, "rollback")]
+    [InlineData(false, "commit")]
+    public async Task Without_replays_a_lost_transaction_fails_as_after_any_error(bool isRunning, string end)
+    {
+        await using var world = Start();
+        var client = world.Login();
+        client.Execute("begin");
+        if (!isRunning)
+            Inject(world, Fault.FastShutdown);
+
+        var response = isRunning ? Interrupt(world, client, Write, Fault.FastShutdown) : client.ExecuteExtended(Write);
+
+        AssertError(response, "08006", "rolled back", TransactionStatus.Failed);
+        Assert.Equal(SqlState.InFailedTransaction, client.Execute(Write).SqlState);
+        Assert.Equal("ROLLBACK", client.Execute(end).Tag);
+        Assert.Empty(world.Database.Notifications);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(Replays)]
+    public async Task The_rollback_of_a_lost_transaction_does_not_wait_for_the_database(string entry)
+    {
+        await using var world = Start(entry);
+        var client = world.Login();
+        client.Execute("begin");
+        world.Database.Stop(s_terminated);
+        world.Run();
+
+        var response = client.Execute("rollback");
+
+        Assert.Equal(("ROLLBACK", TransactionStatus.Idle), (response.Tag, response.Status));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(Fault.FastShutdown, true)]
+    [InlineData(Fault.ImmediateShutdown, true)]
+    [InlineData(Fault.BrokenConnection, true)]
+    [InlineData(Fault.FastShutdown, false)]
+    [InlineData(Fault.HostCrash, false)]
+    [InlineData(Fault.ProcessCrash, false)]
+    public async Task A_transaction_is_replayed_with_its_settings_and_statements(Fault fault, bool isRunning)
+    {
+        await using var world = Start(Replays);
+        var client = world.Login();
+        client.Execute("set app.tenant to 7");
+        Prepare(client, "show app.tenant");
+        client.Execute("begin");
+        client.Execute("set app.step to 2");
+        // On a new server, the second Bind waits for a description, behind the response to the first statement.
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "write", Write);
+            FrontendMessages.WriteBind(output, "", "write", [], [], []);
+            FrontendMessages.WriteExecute(output, ""u8);
+        });
+        Assert.Equal("7", ExecutePrepared(client).Row);
+        if (!isRunning)
+            Inject(world, fault);
+
+        var response = isRunning ? Interrupt(world, client, Read, fault) : client.Execute(Read);
+
+        Assert.Equal(("xxx", TransactionStatus.InTransaction), (response.Row, response.Status));
+        Assert.Equal("COMMIT", client.Execute("commit").Tag);
+        Assert.Equal("2", client.Execute("show app.step").Row);
+        Assert.Single(world.Database.Notifications);
+        Assert.Equal((1, 1), (GetCounters(world).TransactionRetries, GetCounters(world).TransactionsRecovered));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("tick", Read, TransactionStatus.Failed)]
+    [InlineData("tick", "commit", TransactionStatus.Idle)]
+    [InlineData("rows 100 1000", "commit", TransactionStatus.Idle)]
+    public async Task A_transaction_that_cannot_be_replayed_fails_with_40001(
+        string first,
+        string next,
+        TransactionStatus status
+    )
+    {
+        await using var world = Start(Replays);
+        var client = world.Login();
+        client.Execute("begin");
+        client.Execute(Write);
+        client.Execute(first);
+        Inject(world, Fault.FastShutdown);
+
+        AssertError(client.ExecuteExtended(next), "40001", "rolled back", status);
+
+        Assert.Empty(world.Database.GetExecuted(next));
+        Assert.Equal(TransactionStatus.Idle, client.Execute("rollback").Status);
+        Assert.Empty(world.Database.Notifications);
+        Assert.Equal(1, GetCounters(world).TransactionRetriesExhausted);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_replay_that_loses_its_server_too_begins_again()
+    {
+        await using var world = Start(Replays);
+        var client = world.Login();
+        client.Execute("begin");
+        client.Execute(Write);
+        Inject(world, Fault.FastShutdown);
+        world.Database.HangOn = Write;
+        client.SendQuery("commit");
+        world.AdvanceSeconds(2);
+
+        Inject(world, Fault.FastShutdown, thenAnswers: true);
+
+        Assert.Equal("COMMIT", client.ReadResponse().Tag);
+        Assert.Equal(3, world.Database.GetExecuted(Write).Count());
+        Assert.Single(world.Database.Notifications);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_cancel_request_ends_the_wait_for_the_database()
+    {
+        await using var world = Start(Replays);
+        var client = world.Login();
+        client.Execute("begin");
+        world.Database.Stop(s_terminated);
+        world.Run();
+        client.SendQuery(Write);
+        world.AdvanceSeconds(1);
+
+        world.Cancel(client);
+        world.Run();
+
+        AssertError(client.ReadResponse(), SqlState.QueryCanceled, "user request", TransactionStatus.Failed);
+        world.Database.Start();
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("pool_mode=session", "echo one")]
+    [InlineData("", "create temp table t")]
+    public async Task A_client_that_depends_on_its_server_is_disconnected(string entry, string first)
+    {
+        await using var world = Start($"{Replays} {entry}");
+        var client = world.Login();
+        client.Execute(first);
+        client.Execute("begin");
+
+        Inject(world, Fault.HostCrash);
+
+        Assert.Equal(("08006", "server conn crashed? (rolled back)"), (client.Fatal?.SqlState, client.Fatal?.Message));
+        world.AssertClean();
+    }
+
+    /// <summary>On CockroachDB, the RELEASE of the retry savepoint commits, and a schema change may.</summary>
+    [Theory]
+    [InlineData("release savepoint cockroach_restart")]
+    [InlineData("create index on t (a)")]
+    public async Task A_block_that_CockroachDB_may_have_committed_is_not_replayed(string sql)
+    {
+        await using var world = Start(Replays);
+        world.Database.BecomeCockroach();
+        var client = world.Login();
+        client.Execute("begin");
+        world.Database.HangOn = sql;
+        client.SendQuery(sql);
+        world.Run();
+
+        Inject(world, Fault.FastShutdown, thenAnswers: true);
+
+        Assert.Single(world.Database.GetExecuted(sql));
+        Assert.Contains("unknown", client.Fatal?.Detail ?? client.ReadResponse().Error?.Message);
+        world.AssertClean();
+    }
+
+    private static World Start(string entry = "") =>
+        World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 pool_size=1 {entry}" });
+
+    /// <summary>Lets the fault happen while the statement runs.</summary>
+    private static SimResponse Interrupt(
+        World world,
+        SimClient client,
+        string sql,
+        Fault fault,
+        bool isExtended = false
+    )
+    {
+        // Unlike PostgreSQL, the scripted database would send its confirmations before the result.
+        world.Database.Stall(isExtended);
+        world.Database.HangOn = sql;
+        if (isExtended)
+            client.SendExtended(sql);
+        else
+            client.SendQuery(sql);
+        world.Run();
+        Inject(world, fault, thenAnswers: true);
+        return client.ReadResponse();
+    }
+
+    /// <summary>Causes the fault, and lets the database come back.</summary>
+    private static void Inject(World world, Fault fault, bool thenAnswers = false)
+    {
+        var database = world.Database;
+        if (fault != Fault.BrokenConnection)
+            database.StopListening();
+        foreach (var backend in database.Backends.ToArray())
+        {
+            if (fault is Fault.ImmediateShutdown or Fault.ProcessCrash)
+                backend.SendUnsolicited(output =>
+                {
+                    BackendMessages.WriteNoticeResponse(output, CreateQuitWarning(fault));
+                    output.Close();
+                });
+            else
+                backend.Kill(fault == Fault.FastShutdown ? s_terminated : null);
+            backend.Wake();
+        }
+
+        database.HangOn = thenAnswers ? null : database.HangOn;
+        world.Run();
+        database.Stall(false);
+        world.AdvanceSeconds(1);
+        if (!database.IsListening)
+            database.Start();
+        world.AdvanceSeconds(6);
+    }
+
+    private static ErrorFields CreateQuitWarning(Fault fault) =>
+        new([
+            .. ErrorFields.Create("WARNING", fault == Fault.ProcessCrash ? "57P02" : "57P01", "terminating").Fields,
+            new(ErrorFieldCode.Routine, "quickdie"),
+        ]);
+
+    private static void Prepare(SimClient client, string sql)
+    {
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "mine", sql);
+            FrontendMessages.WriteDescribe(output, ObjectKind.Statement, "mine"u8);
+            FrontendMessages.WriteSync(output);
+        });
+        client.Run();
+        Assert.Null(client.ReadResponse().Error);
+    }
+
+    private static SimResponse ExecutePrepared(SimClient client)
+    {
+        client.Send(output =>
+        {
+            FrontendMessages.WriteBind(output, "", "mine", [], [], []);
+            FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteSync(output);
+        });
+        client.Run();
+        return client.ReadResponse();
+    }
+
+    private static void AssertError(SimResponse response, string sqlState, string words, TransactionStatus status)
+    {
+        Assert.Equal(("ERROR", sqlState, status), (response.Error?.Severity, response.SqlState, response.Status));
+        Assert.Contains(words, response.Error!.Message);
+    }
+
+    private static Counters GetCounters(World world) => Counters.Sum(world.Pools.All[0].CountersByReactor);
+}
