@@ -1,4 +1,3 @@
-using System.Globalization;
 using Dcp.Cluster;
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Corosync;
@@ -13,17 +12,8 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> log, TimeProvider clock)
 {
-    private static readonly TimeSpan s_databaseTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_addressTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
-    private static readonly string[] s_logs =
-    [
-        "boot.log",
-        "initdb.log",
-        "postgres.log",
-        "log/corosync.out",
-        "log/pacemakerd.out",
-    ];
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The time from powering on the hosts until one of them holds the VIP.</summary>
@@ -55,14 +45,14 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         LabSwitch network = new(lab);
         await network.StartAsync();
         LabHosts hosts = new(lab);
-        await Task.WhenAll(hosts.Client.BootAsync(), hosts.Database.BootAsync());
+        await hosts.Client.BootAsync();
         await LabProcesses.StartAsync(
             lab,
             $"{lab.Root}/bmc.log",
             network.WrapCommand([.. SelfCommand.Arguments, "lab", "bmc", "--name", lab.Name])
         );
         log("preparing the database");
-        await PrepareDatabaseAsync(hosts, cancellation);
+        await hosts.Database.CreateAsync(cancellation);
         log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
         var conf = CorosyncConf.Write(
             lab.Name,
@@ -133,7 +123,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         )
             Directory.CreateDirectory(directory);
         lab.WriteInfo(info);
-        foreach (var script in new[] { "host.sh", "service.sh" })
+        foreach (var script in new[] { "database.sh", "host.sh", "service.sh" })
         {
             using var source = typeof(LabBuilder).Assembly.GetManifestResourceStream(script)!;
             using var target = File.Create($"{lab.Scripts}/{script}");
@@ -151,57 +141,5 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             File.SetUnixFileMode(path, AgentScripts.Mode);
     }
 
-    /// <summary>
-    /// Connects from the database host's network namespace, because this machine has no route into the lab.
-    /// </summary>
-    private async Task PrepareDatabaseAsync(LabHosts hosts, CancellationToken cancellation)
-    {
-        List<string> command =
-        [
-            .. SelfCommand.Arguments,
-            "lab",
-            "sql",
-            "postgres",
-            "postgres",
-            LabPlan.DatabaseAddress.ToString(),
-            LabPlan.DatabasePort.ToString(CultureInfo.InvariantCulture),
-        ];
-        var startedAt = clock.GetTimestamp();
-        while (await RunAsync("select 1", ExternalTool.DefaultTimeout) is { Ok: false } result)
-        {
-            if (clock.GetElapsedTime(startedAt) > s_databaseTimeout)
-                throw Failure("failed to start", result);
-            await Task.Delay(s_pollInterval, clock, cancellation);
-        }
-
-        // Do not retry: a statement that timed out may have succeeded, and would then fail on every attempt.
-        string[] statements =
-        [
-            $"create role {LabPlan.User} login superuser",
-            $"create database {LabPlan.DatabaseName} owner {LabPlan.User}",
-        ];
-        foreach (var statement in statements)
-        {
-            if (await RunAsync(statement, s_databaseTimeout) is { Ok: false } result)
-                throw Failure("could not be initialized", result);
-        }
-
-        Task<ToolResult> RunAsync(string sql, TimeSpan limit) =>
-            hosts.Client.RunAsync([.. command, sql], limit, cancellation);
-
-        ClusterException Failure(string what, ToolResult result) =>
-            new($"the database {what}: {result.ErrorMessage}{Tail(lab.HostDirectory(LabPlan.Database))}");
-    }
-
-    private static string ReadLogs(LabHosts hosts) =>
-        string.Concat(hosts.Nodes.Select(host => Tail(Path.GetDirectoryName(host.LogDirectory)!)));
-
-    private static string Tail(string directory) =>
-        string.Concat(
-            from name in s_logs
-            let path = Path.Combine(directory, name)
-            where File.Exists(path)
-            from line in File.ReadLines(path).TakeLast(3)
-            select $"\n  {Path.GetFileName(directory)}/{name}: {line}"
-        );
+    private string ReadLogs(LabHosts hosts) => string.Concat(hosts.Nodes.Select(host => lab.ReadLogTails(host.Name)));
 }

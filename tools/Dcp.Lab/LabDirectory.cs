@@ -14,6 +14,8 @@ internal sealed partial class LabDirectory
 
     private const string Parent = "/run/dcp-lab";
 
+    private static readonly string[] s_logs = ["boot.log", "postgres.log", "log/corosync.out", "log/pacemakerd.out"];
+
     /// <exception cref="ClusterInputException">The name is not suitable for a directory.</exception>
     internal LabDirectory(string name)
     {
@@ -37,6 +39,9 @@ internal sealed partial class LabDirectory
     /// <summary>While this file exists, the lab refuses to fence hosts.</summary>
     internal string RefuseFencingFile => $"{Root}/refuse-fencing";
 
+    /// <summary>While this file exists, a node that is powered on stays off the network.</summary>
+    internal string DelayBootFile => $"{Root}/delay-boot";
+
     /// <summary>The log of fencing actions, one per line: timestamp, host and outcome.</summary>
     internal string FenceLog => $"{Root}/fence.log";
 
@@ -48,6 +53,16 @@ internal sealed partial class LabDirectory
     internal bool Exists => Directory.Exists(Root);
 
     internal string HostDirectory(string host) => $"{Hosts}/{host}";
+
+    /// <summary>The last lines of a host's logs, to append to an error message.</summary>
+    internal string ReadLogTails(string host) =>
+        string.Concat(
+            from name in s_logs
+            let path = Path.Combine(HostDirectory(host), name)
+            where File.Exists(path)
+            from line in File.ReadLines(path).TakeLast(3)
+            select $"\n  {host}/{name}: {line}"
+        );
 
     internal void WriteInfo(LabInfo info) =>
         File.WriteAllText($"{Root}/lab.json", JsonSerializer.Serialize(info, LabInfoJson.Default.LabInfo));

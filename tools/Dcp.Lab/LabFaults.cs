@@ -78,7 +78,7 @@ internal sealed class LabFaults(LabHosts hosts)
     internal static async Task CutAsync(LabHost host, string part)
     {
         if (part == "db")
-            Check(await host.RunAsync(["ip", "route", "replace", "unreachable", $"{LabPlan.DatabaseAddress}/32"]));
+            Check(await host.RunAsync(["ip", "route", "replace", "unreachable", LabPlan.DatabaseNetwork]));
         else
             await host.SetLinkAsync(up: false);
     }
@@ -96,7 +96,7 @@ internal sealed class LabFaults(LabHosts hosts)
 
         host.SignalAll(ProcessSignal.Continue);
         await host.SetLinkAsync(up: true);
-        await host.RunAsync(["ip", "route", "delete", "unreachable", $"{LabPlan.DatabaseAddress}/32"]);
+        await host.RunAsync(["ip", "route", "delete", "unreachable", LabPlan.DatabaseNetwork]);
     }
 
     private static int RequirePooler(LabHost host) =>

@@ -5,7 +5,6 @@ using Dcp.Cluster;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 using Dcp.Cluster.Provisioning;
-using Dcp.Workload.Database;
 
 namespace Dcp.Lab;
 
@@ -21,8 +20,6 @@ internal sealed class LabHost(LabDirectory lab, string name)
     internal string Name => name;
 
     internal int? InitPid => _namespace.InitPid;
-
-    internal string LogDirectory => $"{lab.HostDirectory(name)}/log";
 
     /// <summary>Prepares a host's disk, once. Its contents persist across boots.</summary>
     internal void Install(string corosyncConf, byte[] authKey, string cib, string poolerConfig)
@@ -77,7 +74,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
             return;
         await _switch.UnplugAsync(name);
         var address = $"{LabPlan.GetAddress(name)}/{LabPlan.PrefixLength}";
-        var isMember = name is not (LabPlan.Client or LabPlan.Database);
+        var isMember = name is not (LabPlan.Client or LabPlan.Database or LabPlan.Standby);
         List<string> command =
         [
             .. LabNamespace.Unshare,
@@ -88,16 +85,6 @@ internal sealed class LabHost(LabDirectory lab, string name)
             address,
             LabPlan.GetAddress6(name),
         ];
-        if (name == LabPlan.Database)
-        {
-            var account = UnixAccount.ForDatabase() ?? throw new ClusterException("the lab requires root");
-            command.AddRange([
-                PostgresPrograms.FindDirectory(),
-                account.Uid.ToString(CultureInfo.InvariantCulture),
-                account.Gid.ToString(CultureInfo.InvariantCulture),
-            ]);
-        }
-
         var init = await _namespace.StartAsync(command);
         await _switch.PlugInAsync(name, init);
     }

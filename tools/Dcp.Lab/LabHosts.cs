@@ -26,16 +26,11 @@ internal sealed class LabHosts
 
     internal LabHost Client => new(Lab, LabPlan.Client);
 
-    internal LabHost Database => new(Lab, LabPlan.Database);
+    internal LabDatabase Database => new(Lab, Info);
 
     /// <exception cref="ClusterInputException">No host has that name.</exception>
     internal LabHost Find(string name) =>
-        name switch
-        {
-            LabPlan.Client => Client,
-            LabPlan.Database => Database,
-            _ => FindNode(name),
-        };
+        Database.Hosts.Append(Client).FirstOrDefault(host => host.Name == name) ?? FindNode(name);
 
     /// <inheritdoc cref="Find"/>
     internal LabHost FindNode(string name) =>

@@ -4,7 +4,7 @@ namespace Dcp.Lab;
 
 /// <summary>The options that a lab was created with; kept in its directory.</summary>
 /// <param name="IPv6">Adds one IPv6 address after the <paramref name="Vips"/> IPv4 addresses.</param>
-internal sealed record LabInfo(int Nodes, int TokenMs, int Vips = 1, bool IPv6 = false);
+internal sealed record LabInfo(int Nodes, int TokenMs, int Vips = 1, bool IPv6 = false, bool HasStandby = false);
 
 [JsonSerializable(typeof(LabInfo))]
 internal sealed partial class LabInfoJson : JsonSerializerContext;

@@ -22,6 +22,9 @@ internal static class LabPlan
     internal const int BmcPort = 6230;
     internal const string Client = "client";
     internal const string Database = "db";
+
+    /// <summary>The host that begins as the standby. Each failover swaps the roles.</summary>
+    internal const string Standby = "db2";
     internal const string FenceAgent = "fence_dcp_lab";
     internal const string DatabaseName = "app";
     internal const string User = "app";
@@ -30,13 +33,18 @@ internal static class LabPlan
 
     /// <summary>The first VIP, which the drill uses.</summary>
     internal static readonly IPAddress Vip = Address(100);
-    internal static readonly IPAddress DatabaseAddress = Address(200);
     internal static readonly IPAddress Bmc = Address(254);
+
+    /// <summary>The addresses of both database hosts.</summary>
+    internal static readonly string DatabaseNetwork = $"{GetAddress(Database)}/31";
 
     internal static IReadOnlyList<string> NodeNames(int count) => [.. Enumerable.Range(1, count).Select(HostName)];
 
     internal static IReadOnlyList<ClusterNode> Nodes(int count) =>
         [.. Enumerable.Range(1, count).Select(i => new ClusterNode(HostName(i), i, [Address(i)]))];
+
+    internal static IReadOnlyList<string> DatabaseHosts(LabInfo info) =>
+        info.HasStandby ? [Database, Standby] : [Database];
 
     internal static IPAddress GetAddress(string host) => Address(HostNumber(host));
 
@@ -87,7 +95,7 @@ internal static class LabPlan
     internal static string PoolerConfig(LabInfo info) =>
         $"""
             [databases]
-            {DatabaseName} = host={DatabaseAddress} port={DatabasePort} user={User} check=tcp
+            {DatabaseName} = {FormatDatabaseEntry(info)}
 
             [pgbouncer]
             listen_addr = *
@@ -112,6 +120,14 @@ internal static class LabPlan
 
             """;
 
+    private static string FormatDatabaseEntry(LabInfo info) =>
+        $"host={string.Join(',', DatabaseHosts(info).Select(GetAddress))} port={DatabasePort} user={User} "
+        + (
+            info.HasStandby
+                ? $"target_session_attrs=read-write check=query check_user={User} inter=1s fall=2 rise=1"
+                : "check=tcp"
+        );
+
     private static string FormatFenceLine(FenceDevice device) =>
         $"fence {device.Node} = {device.Agent} "
         + $"{string.Join(' ', device.Parameters.Select(pair => $"{pair.Key}={pair.Value}"))}";
@@ -121,6 +137,7 @@ internal static class LabPlan
         {
             Client => 250,
             Database => 200,
+            Standby => 201,
             _ => int.Parse(host.AsSpan(2), NumberStyles.None, CultureInfo.InvariantCulture),
         };
 

@@ -1,5 +1,8 @@
+using System.Text.Json;
 using Dcp.Cluster;
+using Dcp.Lab;
 using Dcp.Lab.Drill;
+using Dcp.Tests.Sampling;
 
 namespace Dcp.Tests.Cluster;
 
@@ -15,7 +18,10 @@ public sealed class DrillTests
             CreateRound("move", 20, "oh"),
         ])[0];
 
-        Assert.Equal(new DrillSummary("move", 3, 10, 20, 30, 3, 0, 0, 1), move);
+        Assert.Equal(
+            new DrillSummary("move", 3, 10, 20, 30, 3, 0, 0, 1, 20, 40, 60, new(Connect: 12, Begin: 6, Commit: 3)),
+            move
+        );
     }
 
     [Fact]
@@ -64,15 +70,60 @@ public sealed class DrillTests
         Assert.Throws<ClusterInputException>(() => DrillFaultNames.Parse("flood"));
     }
 
+    [Fact]
+    public void A_report_shows_errors_at_begin_and_keeps_its_released_keys()
+    {
+        DrillRound[] rounds = [CreateRound("move", 10) with { Errors = new(1, 2, 3, 4) }];
+        DrillReport report = new(2, 1000, 0, DrillSummary.From(rounds), rounds);
+
+        Assert.Matches(@"connect +BEGIN +statement +COMMIT\nmove +20 +20 +20 +1 +2 +3 +4\n", report.ToText());
+        var json = JsonSerializer.SerializeToElement(report, DrillReportJson.Default.DrillReport);
+        var round = json.GetProperty("rounds")[0];
+        Assert.Equal(2, round.GetProperty("errors").GetProperty("begin").GetInt32());
+        Assert.Equal(2, round.GetProperty("restarted").GetInt32());
+        Assert.Equal(7, round.GetProperty("transactionsFailed").GetInt32());
+        Assert.Equal(7, json.GetProperty("summary")[0].GetProperty("transactionsFailed").GetInt32());
+    }
+
+    [Fact]
+    public void A_gap_counts_from_the_first_success_and_while_it_lasts()
+    {
+        ManualTime clock = new();
+        GapTimer timer = new(clock);
+        clock.Advance(9);
+        timer.RecordSuccess();
+        clock.Advance(3);
+        Assert.Equal(3, timer.MaxGap.TotalSeconds);
+
+        timer.RecordSuccess();
+        clock.Advance(1);
+        Assert.Equal(3, timer.MaxGap.TotalSeconds);
+
+        timer.Reset();
+        Assert.Equal(1, timer.MaxGap.TotalSeconds);
+    }
+
+    [Fact]
+    public void A_database_failover_requires_a_standby()
+    {
+        LabInfo lab = new(Nodes: 2, TokenMs: 1000);
+        var all = Enum.GetValues<DrillFault>();
+
+        Assert.Equal(all, DrillPlan.SelectFaults([], lab with { HasStandby = true }));
+        Assert.Equal([DrillFault.DatabaseFailover], all.Except(DrillPlan.SelectFaults([], lab)));
+        var error = Assert.Throws<ClusterInputException>(() => DrillPlan.SelectFaults(all, lab));
+        Assert.Contains("--standby", error.Message, StringComparison.Ordinal);
+    }
+
     private static DrillRound CreateRound(string fault, double outage, params string[] violations) =>
         new()
         {
             Fault = fault,
             Host = "ha1",
             OutageMs = outage,
+            StallMs = 2 * outage,
             Committed = 5,
-            TransactionsFailed = 1,
-            Restarted = 0,
+            Errors = new(Connect: 4, Begin: 2, Commit: 1),
             RowsLost = 0,
             DoubleAnswers = 0,
             Fencings = 0,

@@ -7,11 +7,11 @@ namespace Dcp.Tests.Cluster;
 public sealed class LabConfigTests
 {
     [Theory]
-    [InlineData(2, 1, false)]
-    [InlineData(3, 4, true)]
-    public void The_lab_s_file_describes_its_whole_cluster(int nodes, int vips, bool ipv6)
+    [InlineData(2, 1, false, false)]
+    [InlineData(3, 4, true, true)]
+    public void The_lab_s_file_describes_its_whole_cluster(int nodes, int vips, bool ipv6, bool hasStandby)
     {
-        LabInfo info = new(nodes, TokenMs: 1000, vips, ipv6);
+        LabInfo info = new(nodes, TokenMs: 1000, vips, ipv6, hasStandby);
         var (config, problems) = ConfigLoader.LoadText(LabPlan.PoolerConfig(info), "dcp.ini");
         Assert.True(config is not null, string.Join('\n', problems));
         var (cluster, wrong) = ClusterConfigReader.Read(config);

@@ -16,6 +16,9 @@ internal static class DrillFaultNames
         [DrillFault.LinkCut] = "link-cut",
         [DrillFault.DatabaseUnreachable] = "database-unreachable",
         [DrillFault.FencingRefused] = "fencing-refused",
+        [DrillFault.DatabaseRestarted] = "database-restarted",
+        [DrillFault.DatabaseCrashed] = "database-crashed",
+        [DrillFault.DatabaseFailover] = "database-failover",
     };
 
     internal static IReadOnlyList<string> All { get; } = [.. s_names.Values];

@@ -1,3 +1,5 @@
+using Dcp.Cluster;
+
 namespace Dcp.Lab.Drill;
 
 /// <summary>Options of a drill.</summary>
@@ -13,11 +15,25 @@ internal sealed record DrillPlan
     /// <summary>The timeout for a client's connection attempt.</summary>
     public TimeSpan ConnectTimeout { get; init; } = DefaultConnectTimeout;
 
+    /// <summary>The port of the VIP that clients connect to.</summary>
+    public int Port { get; init; } = LabPlan.PoolerPort;
+
     /// <summary>Number of additional processes that only use CPU time.</summary>
     public int Load { get; init; }
+
+    /// <summary>Returns the requested faults, or all that the lab supports if none was requested.</summary>
+    /// <exception cref="ClusterInputException">The lab does not support a requested fault.</exception>
+    internal static IReadOnlyList<DrillFault> SelectFaults(IReadOnlyList<DrillFault> requested, LabInfo lab)
+    {
+        if (!requested.All(IsSupported))
+            throw new ClusterInputException("database-failover requires a lab created with 'dcp lab up --standby'");
+        return requested.Count > 0 ? requested : [.. Enum.GetValues<DrillFault>().Where(IsSupported)];
+
+        bool IsSupported(DrillFault fault) => lab.HasStandby || fault != DrillFault.DatabaseFailover;
+    }
 }
 
-/// <summary>Faults that a drill can inject on the host that holds the VIP.</summary>
+/// <summary>Faults that a drill can inject on the host that holds the VIP, or on the primary database.</summary>
 internal enum DrillFault
 {
     Move,
@@ -31,4 +47,9 @@ internal enum DrillFault
     LinkCut,
     DatabaseUnreachable,
     FencingRefused,
+    DatabaseRestarted,
+    DatabaseCrashed,
+
+    /// <summary>The primary loses power, and the standby is promoted. Requires a lab with a standby.</summary>
+    DatabaseFailover,
 }

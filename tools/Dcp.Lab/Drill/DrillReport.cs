@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json.Serialization;
 
@@ -18,23 +17,28 @@ internal sealed record DrillReport(
     internal string ToText()
     {
         StringBuilder text = new();
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"{Nodes} hosts, token {TokenMs} ms, {Load} background load processes; outages in ms\n"
-        );
-        text.Append("fault                  rounds      min   median      max  tx failed  rows lost  duplicate ARPs\n");
+        text.Append($"{Nodes} hosts, token {TokenMs} ms, {Load} background load processes\n\n");
+        text.Append("                                ms without a connection\n");
+        text.Append("fault                  rounds      min   median      max  rows lost  duplicate ARPs\n");
         foreach (var line in Summary)
         {
-            text.Append(
-                CultureInfo.InvariantCulture,
-                $"{line.Fault, -22} {line.Rounds, 6} {line.MinMs, 8:0} {line.MedianMs, 8:0} {line.MaxMs, 8:0} {line.TransactionsFailed, 10} {line.RowsLost, 10} {line.DoubleAnswers, 15}\n"
-            );
+            text.Append($"{line.Fault, -22} {line.Rounds, 6} {line.MinMs, 8:0} {line.MedianMs, 8:0} {line.MaxMs, 8:0}");
+            text.Append($" {line.RowsLost, 10} {line.DoubleAnswers, 15}\n");
+        }
+
+        text.Append("\n                                    ms without a commit    errors at\n");
+        text.Append("fault                              min   median      max    connect  BEGIN  statement  COMMIT\n");
+        foreach (var line in Summary)
+        {
+            var (connect, begin, statement, commit) = line.Errors;
+            text.Append($"{line.Fault, -29} {line.MinStallMs, 8:0} {line.MedianStallMs, 8:0} {line.MaxStallMs, 8:0}");
+            text.Append($" {connect, 10} {begin, 6} {statement, 10} {commit, 7}\n");
         }
 
         foreach (var round in Rounds)
         {
             foreach (var violation in round.Violations)
-                text.Append(CultureInfo.InvariantCulture, $"VIOLATION {round.Fault} ({round.Host}): {violation}\n");
+                text.Append($"VIOLATION {round.Fault} ({round.Host}): {violation}\n");
         }
 
         return text.ToString();

@@ -12,11 +12,18 @@ internal sealed record DrillRound
     /// <summary>The longest time without a successful connection.</summary>
     public required double OutageMs { get; init; }
 
+    /// <summary>The longest time without a commit. Every transaction updates the same row.</summary>
+    public required double StallMs { get; init; }
+
     public required int Committed { get; init; }
 
-    public required int TransactionsFailed { get; init; }
+    public required ClientErrors Errors { get; init; }
 
-    public required int Restarted { get; init; }
+    /// <summary>The errors after a successful BEGIN.</summary>
+    public int TransactionsFailed => Errors.Aborted;
+
+    /// <summary>The errors at BEGIN.</summary>
+    public int Restarted => Errors.Begin;
 
     public required int? RowsLost { get; init; }
 

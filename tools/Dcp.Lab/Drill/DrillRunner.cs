@@ -5,9 +5,9 @@ using Dcp.Cluster.Processes;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Injects faults one at a time on the host that holds the VIP, and checks what the clients observed. The cluster must
-/// be stable before and after each fault. Times are reported but not checked, because they depend on the machine's
-/// load.
+/// Injects faults one at a time, on the host that holds the VIP or on the database, and checks what the clients
+/// observed. The cluster must be stable before and after each fault. Times are reported but not checked, because they
+/// depend on the machine's load.
 /// </summary>
 internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvider clock)
 {
@@ -18,8 +18,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     private static readonly TimeSpan s_minSuccessAge = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_failoverClientTimeout = TimeSpan.FromSeconds(5);
 
-    // A switchover loses nothing, so a client that timed out early would only hide the outcome of its transaction.
-    private static readonly TimeSpan s_switchoverClientTimeout = TimeSpan.FromSeconds(60);
+    // While dcp holds a request, a client that timed out early would only hide the outcome of its transaction.
+    private static readonly TimeSpan s_waitingClientTimeout = TimeSpan.FromSeconds(60);
 
     private readonly LabFaults _faults = new(hosts);
     private readonly List<DrillRound> _rounds = [];
@@ -43,14 +43,17 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     internal async Task RunAsync(DrillPlan plan, CancellationToken cancellation)
     {
         _load = plan.Load;
-        await using var probe = await ProbeClient.StartAsync(hosts);
+        await hosts.Database.RestoreStandbyAsync(cancellation);
+        await using var probe = await ProbeClient.StartAsync(hosts, plan.Port);
         await using var busy = await BusyLoad.StartAsync(hosts.Lab, plan.Load);
         _connectTimeout = plan.ConnectTimeout;
         for (var i = 0; i < plan.Total; i++)
         {
             var round = await RunRoundAsync(probe, plan.Faults[i % plan.Faults.Count], cancellation);
             log(
-                $"{round.Fault} on {round.Host}: {round.OutageMs:0} ms, {round.TransactionsFailed} transactions failed{string.Concat(round.Violations.Select(text => $"; VIOLATION: {text}"))}"
+                $"{round.Fault} on {round.Host}: {round.StallMs:0} ms without a commit, "
+                    + $"{round.Errors.Requests} requests and {round.Errors.Connect} connection attempts failed"
+                    + string.Concat(round.Violations.Select(text => $"; VIOLATION: {text}"))
             );
             _rounds.Add(round);
             if (!round.IsMended)
@@ -62,27 +65,41 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     {
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
         var host = hosts.GetVipHolders()[0];
-        var timeout = IsPlanned(fault) ? s_switchoverClientTimeout : s_failoverClientTimeout;
+        var target = IsDatabaseFault(fault) ? hosts.Database.Primary : host;
+        var timeout = IsPlanned(fault) || IsDatabaseFault(fault) ? s_waitingClientTimeout : s_failoverClientTimeout;
         await probe.BeginAsync(_connectTimeout, timeout);
         await WaitForSuccessAsync(probe, cancellation);
+        await WaitForCommitAsync(probe, cancellation);
         var fencedBefore = FenceEvent.Read(hosts.Lab).Count;
         await probe.BeginAsync(_connectTimeout, timeout);
         List<string> violations = [];
         List<string> failures = [];
-        if (fault == DrillFault.FencingRefused)
-            await IsolateUnfencedAsync(probe, host, violations, cancellation);
-        else
-            await TryStepAsync(() => InjectAsync(fault, host, cancellation), failures);
-        var isServed = await TryStepAsync(() => WaitForSuccessAsync(probe, cancellation), failures);
-        var observed = await probe.ReportAsync();
+        bool isServed;
+        bool hasCommitted;
+        ProbeReport observed;
+
+        // A lab node boots in a second and then resets its old connections, which would release their locks too early.
+        using (CreateFlag(hosts.Lab.DelayBootFile))
+        {
+            if (fault == DrillFault.FencingRefused)
+                await IsolateUnfencedAsync(probe, host, violations, cancellation);
+            else
+                await TryStepAsync(() => InjectAsync(fault, host, cancellation), failures);
+            isServed = await TryStepAsync(() => WaitForSuccessAsync(probe, cancellation), failures);
+            hasCommitted = isServed && await TryStepAsync(() => WaitForCommitAsync(probe, cancellation), failures);
+            observed = await probe.ReportAsync();
+        }
+
+        if (!hasCommitted)
+            await TryStepAsync(() => hosts.Database.DisconnectAsync(host, cancellation), failures);
         if (fault is DrillFault.DatabaseUnreachable)
             await LabFaults.RepairAsync(host);
+        await hosts.Database.RestoreStandbyAsync(cancellation);
         var isRecovered =
             (isServed && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures))
             || await TryStepAsync(() => RepairAsync(host, cancellation), failures);
-        await WaitForCommitAsync(probe, cancellation);
 
-        var end = await probe.CountAsync();
+        var end = await probe.CountAsync(hosts.Database);
         IReadOnlyList<FenceEvent> fencings =
         [
             .. FenceEvent.Read(hosts.Lab).Skip(fencedBefore).Where(fencing => fencing.Done),
@@ -91,11 +108,11 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         return new DrillRound
         {
             Fault = DrillFaultNames.GetName(fault),
-            Host = host.Name,
+            Host = target.Name,
             OutageMs = observed.LongestGapMs,
+            StallMs = observed.LongestStallMs,
             Committed = end.Committed,
-            TransactionsFailed = end.TransactionsFailed,
-            Restarted = end.Restarted,
+            Errors = end.Errors,
             RowsLost = end.RowsLost,
             DoubleAnswers = end.DoubleAnswers,
             Fencings = fencings.Count,
@@ -104,6 +121,9 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             IsMended = isRecovered,
         };
     }
+
+    /// <summary>Creates an empty file that exists until the result is disposed.</summary>
+    private static FileStream CreateFlag(string path) => File.Create(path, 1, FileOptions.DeleteOnClose);
 
     /// <summary>Returns false if the step fails. The failure is recorded, and the drill continues.</summary>
     private static async Task<bool> TryStepAsync(Func<Task> step, List<string> failures)
@@ -165,6 +185,15 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             case DrillFault.DatabaseUnreachable:
                 await LabFaults.CutAsync(host, "db");
                 break;
+            case DrillFault.DatabaseRestarted:
+                await hosts.Database.RestartAsync();
+                break;
+            case DrillFault.DatabaseCrashed:
+                await hosts.Database.CrashAsync();
+                break;
+            case DrillFault.DatabaseFailover:
+                await hosts.Database.FailOverAsync();
+                break;
             default:
                 throw new InvalidOperationException(
                     $"{DrillFaultNames.GetName(fault)} cannot be injected by this method"
@@ -182,22 +211,18 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         CancellationToken cancellation
     )
     {
-        await File.WriteAllTextAsync(hosts.Lab.RefuseFencingFile, "", cancellation);
-        try
-        {
-            await LabFaults.CutAsync(host, "link");
-            await Task.Delay(FencingRefusalTime, clock, cancellation);
-            var report = await probe.ReportAsync();
-            if (report.TakenOverAt != 0)
-                violations.Add("the VIP failed over although fencing was refused");
-            if (hosts.GetVipHolders().Any(holder => holder.Name != host.Name))
-                violations.Add("another host brought up the VIP although fencing was refused");
-        }
-        finally
-        {
-            File.Delete(hosts.Lab.RefuseFencingFile);
-        }
+        await using var refusal = CreateFlag(hosts.Lab.RefuseFencingFile);
+        await LabFaults.CutAsync(host, "link");
+        await Task.Delay(FencingRefusalTime, clock, cancellation);
+        var report = await probe.ReportAsync();
+        if (report.TakenOverAt != 0)
+            violations.Add("the VIP failed over although fencing was refused");
+        if (hosts.GetVipHolders().Any(holder => holder.Name != host.Name))
+            violations.Add("another host brought up the VIP although fencing was refused");
     }
+
+    private static bool IsDatabaseFault(DrillFault fault) =>
+        fault is DrillFault.DatabaseRestarted or DrillFault.DatabaseCrashed or DrillFault.DatabaseFailover;
 
     private static bool IsPlanned(DrillFault fault) => fault is DrillFault.Move or DrillFault.DcpRestarted;
 
@@ -239,19 +264,24 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         {
             if (fencings.Any(fencing => fencing.Host == host.Name))
                 violations.Add($"{host.Name} was fenced unnecessarily");
-            if (IsPlanned(fault) && end.TransactionsFailed > 0)
-                violations.Add($"{end.TransactionsFailed} transactions failed during a switchover");
+            if (IsPlanned(fault) && end.Errors.Aborted > 0)
+                violations.Add($"{end.Errors.Aborted} transactions failed during a switchover");
         }
     }
 
-    /// <summary>A client that is connected to a frozen host notices nothing until its own timeout expires.</summary>
+    /// <summary>
+    /// Waits for the next commit. New connections do not prove that work flows: the row may still be locked, and a
+    /// client of a dead host notices nothing until its own timeout expires.
+    /// </summary>
     private async Task WaitForCommitAsync(ProbeClient probe, CancellationToken cancellation)
     {
-        for (var startedAt = clock.GetTimestamp(); (await probe.ReportAsync()).Committed == 0; )
+        for (var startedAt = clock.GetTimestamp(); (await probe.ReportAsync()).LastCommit < startedAt; )
         {
             await Task.Delay(s_pollInterval, clock, cancellation);
             if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
-                return;
+                throw new ClusterException(
+                    $"clients could connect again, but committed nothing for {s_recoveryTimeout.TotalSeconds} s"
+                );
         }
     }
 

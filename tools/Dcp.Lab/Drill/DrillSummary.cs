@@ -12,7 +12,11 @@ internal sealed record DrillSummary(
     int TransactionsFailed,
     int RowsLost,
     int DoubleAnswers,
-    int Violations
+    int Violations,
+    double MinStallMs,
+    double MedianStallMs,
+    double MaxStallMs,
+    ClientErrors Errors
 )
 {
     internal static IReadOnlyList<DrillSummary> From(IEnumerable<DrillRound> rounds) =>
@@ -20,6 +24,7 @@ internal sealed record DrillSummary(
             .. from round in rounds
             group round by round.Fault into all
             let outage = RoundStats.FromValues([.. all.Select(round => round.OutageMs)])!.Value
+            let stall = RoundStats.FromValues([.. all.Select(round => round.StallMs)])!.Value
             select new DrillSummary(
                 all.Key,
                 all.Count(),
@@ -29,7 +34,11 @@ internal sealed record DrillSummary(
                 all.Sum(round => round.TransactionsFailed),
                 all.Sum(round => round.RowsLost ?? 0),
                 all.Sum(round => round.DoubleAnswers),
-                all.Sum(round => round.Violations.Count)
+                all.Sum(round => round.Violations.Count),
+                stall.Low,
+                stall.Median,
+                stall.High,
+                all.Aggregate(default(ClientErrors), (sum, round) => sum.Add(round.Errors))
             ),
         ];
 }

@@ -20,9 +20,15 @@ internal sealed class ProbeClient : IAsyncDisposable
     }
 
     /// <exception cref="ClusterException">The probe does not start.</exception>
-    internal static async Task<ProbeClient> StartAsync(LabHosts hosts)
+    internal static async Task<ProbeClient> StartAsync(LabHosts hosts, int port = LabPlan.PoolerPort)
     {
-        var command = hosts.Client.WrapCommand([.. SelfCommand.Arguments, "lab", "probe"]);
+        var command = hosts.Client.WrapCommand([
+            .. SelfCommand.Arguments,
+            "lab",
+            "probe",
+            $"{port}",
+            $"{hosts.Database.PrimaryAddress}",
+        ]);
         ProcessStartInfo info = new(command[0], command.Skip(1))
         {
             RedirectStandardInput = true,
@@ -53,7 +59,7 @@ internal sealed class ProbeClient : IAsyncDisposable
     internal Task<ProbeReport> ReportAsync() => RequestAsync("report");
 
     /// <summary>Returns a report that includes the number of lost rows.</summary>
-    internal Task<ProbeReport> CountAsync() => RequestAsync("count");
+    internal Task<ProbeReport> CountAsync(LabDatabase database) => RequestAsync($"count {database.PrimaryAddress}");
 
     public async ValueTask DisposeAsync()
     {

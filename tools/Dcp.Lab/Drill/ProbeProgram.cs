@@ -1,23 +1,26 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
+using Dcp.Client;
 
 namespace Dcp.Lab.Drill;
 
 /// <summary>
 /// Implements <c>dcp lab probe</c>, which runs all clients of a drill in the client host. Reads one command per line:
-/// <c>begin CONNECT TRANSACTION</c> (the clients' timeouts in ms), <c>report</c> or <c>count</c> (a report that
-/// includes lost rows). Responds to each with one line, and exits at the end of its input.
+/// <c>begin CONNECT TRANSACTION</c> (the clients' timeouts in ms), <c>report</c> or <c>count PRIMARY</c> (a report that
+/// includes the rows missing at that address). Responds to each with one line, and exits at the end of its input.
 /// </summary>
-internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProvider clock)
+/// <param name="port">The port of the VIP that the clients connect to.</param>
+internal sealed class ProbeProgram(int port, TextReader input, TextWriter output, TimeProvider clock)
 {
-    private readonly ConnectProbe _connects = new(clock);
-    private readonly TransactionProbe _transactions = new(clock);
+    private readonly ConnectProbe _connects = new(CreateSettings(LabPlan.Vip, port), clock);
+    private readonly TransactionProbe _transactions = new(CreateSettings(LabPlan.Vip, port), clock);
     private readonly VipMonitor _vipMonitor = new(clock);
 
-    internal async Task RunAsync()
+    internal async Task RunAsync(string primary)
     {
         using CancellationTokenSource end = new();
-        await TransactionProbe.PrepareAsync(end.Token);
+        await _transactions.PrepareAsync(CreateDatabaseSettings(primary), end.Token);
         Task[] work =
         [
             _connects.RunAsync(end.Token),
@@ -32,7 +35,9 @@ internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProv
                 await failed;
             if (line.Split(' ') is ["begin", var connectTimeout, var transactionTimeout])
                 Begin(ParseMilliseconds(connectTimeout), ParseMilliseconds(transactionTimeout));
-            var lost = line == "count" ? await _transactions.CountLostAsync(end.Token) : null;
+            var lost = line.Split(' ') is ["count", var address]
+                ? await _transactions.CountLostAsync(CreateDatabaseSettings(address), end.Token)
+                : null;
             await output.WriteLineAsync(
                 JsonSerializer.Serialize(CreateReport(lost), ProbeReportJson.Default.ProbeReport)
             );
@@ -50,6 +55,12 @@ internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProv
         _vipMonitor.Begin();
     }
 
+    private static SimpleQuerySettings CreateDatabaseSettings(string address) =>
+        CreateSettings(IPAddress.Parse(address), LabPlan.DatabasePort);
+
+    private static SimpleQuerySettings CreateSettings(IPAddress address, int port) =>
+        new(new IPEndPoint(address, port), LabPlan.User, LabPlan.DatabaseName, null, "dcp");
+
     private static TimeSpan ParseMilliseconds(string text) =>
         TimeSpan.FromMilliseconds(int.Parse(text, CultureInfo.InvariantCulture));
 
@@ -57,16 +68,14 @@ internal sealed class ProbeProgram(TextReader input, TextWriter output, TimeProv
         new()
         {
             Now = clock.GetTimestamp(),
-            LastSuccess = _connects.LastSuccess,
-            Successes = _connects.Successes,
-            Failures = _connects.Failures,
-            LongestGapMs = _connects.MaxGap.TotalMilliseconds,
+            LastSuccess = _connects.Successes.LastSuccess,
+            LongestGapMs = _connects.Successes.MaxGap.TotalMilliseconds,
             TakenOverAt = _vipMonitor.TakenOverAt,
             DoubleAnswers = _vipMonitor.DuplicateReplies,
             Committed = _transactions.Committed,
-            TransactionsFailed = _transactions.Failed,
-            TransactionsInDoubt = _transactions.InDoubt,
-            Restarted = _transactions.Restarted,
+            LastCommit = _transactions.Commits.LastSuccess,
+            LongestStallMs = _transactions.Commits.MaxGap.TotalMilliseconds,
+            Errors = _transactions.Errors,
             RowsLost = lost,
             LastError = _connects.LastError ?? _transactions.LastError,
         };

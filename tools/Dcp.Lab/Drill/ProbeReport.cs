@@ -10,10 +10,6 @@ internal sealed record ProbeReport
     /// <summary>The time of the last successful connection; 0 if there was none.</summary>
     public required long LastSuccess { get; init; }
 
-    public required int Successes { get; init; }
-
-    public required int Failures { get; init; }
-
     /// <summary>The longest gap without a success in milliseconds, including the current gap.</summary>
     public required double LongestGapMs { get; init; }
 
@@ -25,16 +21,13 @@ internal sealed record ProbeReport
 
     public required int Committed { get; init; }
 
-    /// <summary>Transactions that had begun and then got an error or no response.</summary>
-    public required int TransactionsFailed { get; init; }
+    /// <summary>The time of the last commit; 0 if there was none.</summary>
+    public required long LastCommit { get; init; }
 
-    /// <summary>Failed transactions with an unknown outcome: COMMIT was sent, but there was no response.</summary>
-    public required int TransactionsInDoubt { get; init; }
+    /// <summary>The longest gap without a commit in milliseconds, including the current gap.</summary>
+    public required double LongestStallMs { get; init; }
 
-    /// <summary>
-    /// Transactions that were retried on a new connection because theirs was closed before they began.
-    /// </summary>
-    public required int Restarted { get; init; }
+    public required ClientErrors Errors { get; init; }
 
     /// <summary>Committed rows that are missing from the database; null if the database could not be queried.</summary>
     public int? RowsLost { get; init; }

@@ -50,7 +50,7 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
         }
 
         var problem = await FindProblemAsync(cancellation);
-        var end = await probe.CountAsync();
+        var end = await probe.CountAsync(hosts.Database);
         return new SoakReport
         {
             Nodes = hosts.Nodes.Count,
@@ -62,7 +62,7 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
             Moves = moves,
             LongestGapMs = end.LongestGapMs,
             Committed = end.Committed,
-            TransactionsFailed = end.TransactionsFailed,
+            TransactionsFailed = end.Errors.Requests,
             RowsLost = end.RowsLost,
             Trouble = problem,
         };

@@ -1,42 +1,46 @@
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
 using Dcp.Client;
 
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Clients that run three-statement transactions in a loop and record which commits were acknowledged. A connection
-/// that closes before a transaction begins is not a failure, because a driver's pool would open another. Any thread.
+/// Clients that run transactions in a loop and record which commits were acknowledged. Every transaction updates the
+/// same row, so a lock that outlives its client stops them all. A client reconnects after any error. Any thread.
 /// </summary>
-internal sealed class TransactionProbe(TimeProvider clock)
+internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider clock)
 {
     private const int Clients = 4;
 
     /// <summary>Shorter than the drill's timeout for the response.</summary>
     private static readonly TimeSpan s_countTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_thinkTime = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>As long as the think time, so that the row is nearly always locked when a fault strikes.</summary>
+    private static readonly TimeSpan s_lockTime = s_thinkTime;
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
-
-    private static readonly IPEndPoint s_address = new(LabPlan.Vip, LabPlan.PoolerPort);
-    private static readonly IPEndPoint s_database = new(LabPlan.DatabaseAddress, LabPlan.DatabasePort);
 
     private readonly Lock _gate = new();
     private readonly List<long> _confirmed = [];
 
-    // Each run uses its own range of IDs. Recreating the table would block on the locks of transactions whose host was
-    // killed.
+    // Each run uses its own range of IDs and its own counter, so that it never waits for the locks of an earlier run.
     private readonly long _firstId = clock.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
     private long _nextId;
+    private ClientErrors _errors;
     private TimeSpan _timeout = TimeSpan.FromSeconds(5);
 
+    internal GapTimer Commits { get; } = new(clock);
+
     /// <summary>Counted since <see cref="Begin"/>.</summary>
-    internal int Failed { get; private set; }
-
-    internal int InDoubt { get; private set; }
-
-    internal int Restarted { get; private set; }
+    internal ClientErrors Errors
+    {
+        get
+        {
+            lock (_gate)
+                return _errors;
+        }
+    }
 
     internal string? LastError { get; private set; }
 
@@ -57,26 +61,31 @@ internal sealed class TransactionProbe(TimeProvider clock)
         {
             _timeout = timeout;
             _confirmed.Clear();
-            Failed = InDoubt = Restarted = 0;
+            _errors = default;
+            Commits.Reset();
             LastError = null;
         }
     }
 
-    /// <summary>Creates the table over a direct connection to the database.</summary>
-    internal static async Task PrepareAsync(CancellationToken cancellation)
+    /// <summary>Creates the tables and the contended row.</summary>
+    internal async Task PrepareAsync(SimpleQuerySettings database, CancellationToken cancellation)
     {
-        using var client = await SimpleQueryClient.ConnectAsync(
-            new(s_database, LabPlan.User, LabPlan.DatabaseName, null, "dcp"),
+        using var client = await SimpleQueryClient.ConnectAsync(database, cancellation);
+        await client.QueryAsync(
+            $"""
+            create table if not exists drill (id bigint primary key);
+            create table if not exists drill_counter (id bigint primary key, n bigint);
+            insert into drill_counter values ({_firstId}, 0)
+            """,
             cancellation
         );
-        await client.QueryAsync("create table if not exists drill (id bigint primary key)", cancellation);
     }
 
     internal Task RunAsync(CancellationToken cancellation) =>
         Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => RunClientAsync(cancellation)));
 
     /// <summary>Counts committed rows that are missing from the database; null if it cannot be queried.</summary>
-    internal async Task<int?> CountLostAsync(CancellationToken cancellation)
+    internal async Task<int?> CountLostAsync(SimpleQuerySettings database, CancellationToken cancellation)
     {
         long[] confirmed;
         lock (_gate)
@@ -85,10 +94,7 @@ internal sealed class TransactionProbe(TimeProvider clock)
         limit.CancelAfter(s_countTimeout);
         try
         {
-            using var client = await SimpleQueryClient.ConnectAsync(
-                new(s_database, LabPlan.User, LabPlan.DatabaseName, null, "dcp"),
-                limit.Token
-            );
+            using var client = await SimpleQueryClient.ConnectAsync(database, limit.Token);
             var result = await client.QueryAsync($"select id from drill where id > {_firstId}", limit.Token);
             HashSet<long> storedIds = [.. result.Rows.Select(row => long.Parse(row[0]!, CultureInfo.InvariantCulture))];
             return confirmed.Count(id => !storedIds.Contains(id));
@@ -105,19 +111,13 @@ internal sealed class TransactionProbe(TimeProvider clock)
         while (!cancellation.IsCancellationRequested)
         {
             client ??= await ConnectAsync();
-            if (client is null)
-            {
-                await Task.Delay(s_retryDelay, clock, cancellation);
-            }
-            else if (await TransactAsync(client))
-            {
-                await Task.Delay(s_thinkTime, clock, cancellation);
-            }
-            else
+            if (client is not null && !await TransactAsync(client))
             {
                 client.Dispose();
                 client = null;
             }
+
+            await Task.Delay(client is null ? s_retryDelay : s_thinkTime, clock, cancellation);
         }
 
         client?.Dispose();
@@ -128,13 +128,11 @@ internal sealed class TransactionProbe(TimeProvider clock)
         using CancellationTokenSource limit = new(s_connectTimeout, clock);
         try
         {
-            return await SimpleQueryClient.ConnectAsync(
-                new(s_address, LabPlan.User, LabPlan.DatabaseName, null, "dcp"),
-                limit.Token
-            );
+            return await SimpleQueryClient.ConnectAsync(pooler, limit.Token);
         }
         catch (Exception e) when (IsFailure(e))
         {
+            RecordError(new(Connect: 1), e);
             return null;
         }
     }
@@ -147,33 +145,34 @@ internal sealed class TransactionProbe(TimeProvider clock)
             timeout = _timeout;
         using CancellationTokenSource limit = new(timeout, clock);
         var id = _firstId + Interlocked.Increment(ref _nextId);
-        var hasBegun = false;
-        var hasCommitted = false;
+        ClientErrors step = new(Begin: 1);
         try
         {
             await client.QueryAsync("begin", limit.Token);
-            hasBegun = true;
+            step = new(Statement: 1);
+            await client.QueryAsync($"update drill_counter set n = n + 1 where id = {_firstId}", limit.Token);
+            await Task.Delay(s_lockTime, clock, CancellationToken.None);
             await client.QueryAsync($"insert into drill values ({id})", limit.Token);
-            hasCommitted = true;
+            step = new(Commit: 1);
             await client.QueryAsync("commit", limit.Token);
             lock (_gate)
                 _confirmed.Add(id);
+            Commits.RecordSuccess();
             return true;
         }
         catch (Exception e) when (IsFailure(e))
         {
-            lock (_gate)
-            {
-                if (!hasBegun)
-                    Restarted++;
-                else
-                    Failed++;
-                if (hasCommitted)
-                    InDoubt++;
-                LastError = e.Message;
-            }
-
+            RecordError(step, e);
             return false;
+        }
+    }
+
+    private void RecordError(ClientErrors step, Exception error)
+    {
+        lock (_gate)
+        {
+            _errors = _errors.Add(step);
+            LastError = error.Message;
         }
     }
 

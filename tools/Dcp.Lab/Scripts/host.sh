@@ -27,6 +27,7 @@ mount -n --bind "$own/corosync" /etc/corosync
 # Pacemaker can crash a host through this file, which belongs to the whole machine.
 [ ! -e /proc/sysrq-trigger ] || mount -n --bind /dev/null /proc/sysrq-trigger
 
+while [ -e "$lab/delay-boot" ]; do sleep 0.1; done
 ip link set lo up
 until ip link set eth0 up 2>/dev/null; do sleep 0.01; done
 ip address add "$address" dev eth0

@@ -84,7 +84,7 @@ internal static class LabCommand
     /// <summary>Returns the command's exit code.</summary>
     private static Command CreateExec()
     {
-        Argument<string> host = new("host") { Description = "ha1, ha2, ..., client or db" };
+        Argument<string> host = new("host") { Description = "ha1, ha2, ..., client, db or db2" };
         Argument<string[]> words = new("command")
         {
             Description = "Command to run. Put -- before it if it has options.",

@@ -32,10 +32,16 @@ internal static class LabDrillCommand
             + "as an outage.",
         DefaultValueFactory = _ => (int)DrillPlan.DefaultConnectTimeout.TotalMilliseconds,
     };
+    private static readonly Option<int> s_port = new("--port")
+    {
+        Description = "Port of the VIP that clients connect to. Change it to measure another proxy in the lab.",
+        DefaultValueFactory = _ => LabPlan.PoolerPort,
+    };
 
     private static readonly Option<string[]> s_faults = new("--faults")
     {
-        Description = $"Faults to inject: any of {string.Join(", ", DrillFaultNames.All)} (default all).",
+        Description =
+            $"Faults to inject: any of {string.Join(", ", DrillFaultNames.All)} (default all that the lab supports).",
         HelpName = "X,X",
         AllowMultipleArgumentsPerToken = true,
     };
@@ -48,9 +54,10 @@ internal static class LabDrillCommand
         s_total.Validators.Add(result => RequireRange(result, "--total", 1, 10_000));
         s_load.Validators.Add(result => RequireRange(result, "--load", 0, 1024));
         s_connectTimeout.Validators.Add(result => RequireRange(result, "--patience", 20, 10_000));
+        s_port.Validators.Add(result => RequireRange(result, "--port", 1, 65_535));
         Command command = new(
             "drill",
-            "Inject faults into the host that holds the VIP, and measure the effect on clients."
+            "Inject faults into the host that holds the VIP and into the database, and measure the effect on clients."
         )
         {
             s_rounds,
@@ -58,27 +65,27 @@ internal static class LabDrillCommand
             s_faults,
             s_load,
             s_connectTimeout,
+            s_port,
             s_json,
         };
         return command.WithHandler(
             async (parsed, lab, cancellation) =>
             {
-                IReadOnlyList<string> names =
+                IReadOnlyList<DrillFault> requested =
                 [
-                    .. (parsed.GetValue(s_faults) ?? []).SelectMany(words =>
-                        words.Split(',', StringSplitOptions.RemoveEmptyEntries)
-                    ),
+                    .. (parsed.GetValue(s_faults) ?? [])
+                        .SelectMany(words => words.Split(',', StringSplitOptions.RemoveEmptyEntries))
+                        .Select(DrillFaultNames.Parse),
                 ];
-                IReadOnlyList<DrillFault> faults =
-                [
-                    .. (names.Count > 0 ? names : DrillFaultNames.All).Select(DrillFaultNames.Parse),
-                ];
-                DrillRunner runner = new(new LabHosts(lab), Console.Error.WriteLine, TimeProvider.System);
+                LabHosts hosts = new(lab);
+                var faults = DrillPlan.SelectFaults(requested, hosts.Info);
+                DrillRunner runner = new(hosts, Console.Error.WriteLine, TimeProvider.System);
                 DrillPlan plan = new()
                 {
                     Faults = faults,
                     Total = parsed.GetValue(s_total) ?? faults.Count * parsed.GetValue(s_rounds),
                     ConnectTimeout = TimeSpan.FromMilliseconds(parsed.GetValue(s_connectTimeout)),
+                    Port = parsed.GetValue(s_port),
                     Load = parsed.GetValue(s_load),
                 };
                 try

@@ -37,17 +37,24 @@ internal static class LabInternalCommands
             (parsed, _) => LabFenceAgent.RunAsync(Console.In, Console.Out, Console.Error, parsed.GetValue(action))
         );
         yield return fence;
-        yield return new Command("probe", "Run a drill's clients, controlled through stdin.")
-        {
-            Hidden = true,
-        }.WithAction(
-            async (_, _) =>
+        yield return CreateProbe();
+        yield return CreateSql();
+    }
+
+    private static Command CreateProbe()
+    {
+        Argument<int> port = new("port");
+        Argument<string> primary = new("primary");
+        Command command = new("probe", "Run a drill's clients, controlled through stdin.") { port, primary };
+        command.Hidden = true;
+        return command.WithAction(
+            async (parsed, _) =>
             {
-                await new ProbeProgram(Console.In, Console.Out, TimeProvider.System).RunAsync();
+                ProbeProgram probe = new(parsed.GetRequiredValue(port), Console.In, Console.Out, TimeProvider.System);
+                await probe.RunAsync(parsed.GetRequiredValue(primary));
                 return ExitCode.Success;
             }
         );
-        yield return CreateSql();
     }
 
     private static Command CreateSql()

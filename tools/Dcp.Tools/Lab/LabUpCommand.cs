@@ -18,6 +18,10 @@ internal static class LabUpCommand
         DefaultValueFactory = _ => 1,
     };
     private static readonly Option<bool> s_ipv6 = new("--ipv6") { Description = "Add an IPv6 VIP." };
+    private static readonly Option<bool> s_standby = new("--standby")
+    {
+        Description = "Add a synchronous standby database, so that the drill can fail over to it.",
+    };
     private static readonly Option<int> s_token = new("--token")
     {
         Description = "Corosync's token timeout in milliseconds: how long a host may be unresponsive.",
@@ -48,6 +52,7 @@ internal static class LabUpCommand
             s_nodes,
             s_vips,
             s_ipv6,
+            s_standby,
             s_token,
             s_install,
         };
@@ -62,7 +67,8 @@ internal static class LabUpCommand
                         parsed.GetValue(s_nodes),
                         parsed.GetValue(s_token),
                         parsed.GetValue(s_vips),
-                        parsed.GetValue(s_ipv6)
+                        parsed.GetValue(s_ipv6),
+                        parsed.GetValue(s_standby)
                     ),
                     text => Console.Error.WriteLine($"lab {lab.Name}: {text}"),
                     TimeProvider.System

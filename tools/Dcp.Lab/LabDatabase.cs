@@ -1,0 +1,129 @@
+using System.Globalization;
+using System.Net;
+using Dcp.Cluster;
+using Dcp.Cluster.Processes;
+using Dcp.Workload.Database;
+
+namespace Dcp.Lab;
+
+/// <summary>
+/// A lab's PostgreSQL: a primary, and optionally a standby. Replication is synchronous, so a failover must not lose a
+/// committed row. Methods throw <see cref="ClusterException"/> if a step fails.
+/// </summary>
+internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
+{
+    private const string Superuser = "postgres";
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(120);
+
+    internal IReadOnlyList<LabHost> Hosts { get; } =
+    [.. LabPlan.DatabaseHosts(info).Select(name => new LabHost(lab, name))];
+
+    internal LabHost Primary =>
+        Hosts.FirstOrDefault(host => host.InitPid is not null && !IsStandby(host))
+        ?? throw new ClusterException("the lab has no primary database; recreate it with 'dcp lab down' and 'up'");
+
+    internal IPAddress PrimaryAddress => LabPlan.GetAddress(Primary.Name);
+
+    internal async Task CreateAsync(CancellationToken cancellation)
+    {
+        await BootAsync(Hosts[0], cancellation);
+        await ControlAsync(Hosts[0], ["create"], cancellation);
+        await QueryAsync($"create role {LabPlan.User} login superuser", cancellation);
+        await QueryAsync($"create database {LabPlan.DatabaseName} owner {LabPlan.User}", cancellation);
+        await RestoreStandbyAsync(cancellation);
+    }
+
+    /// <summary>Rebuilds a database host that is off as a standby. Does nothing if all are on.</summary>
+    internal async Task RestoreStandbyAsync(CancellationToken cancellation)
+    {
+        if (Hosts.FirstOrDefault(host => host.InitPid is null) is not { } standby)
+            return;
+        var primaryAddress = PrimaryAddress;
+        try
+        {
+            await BootAsync(standby, cancellation);
+            await ControlAsync(standby, ["follow", primaryAddress.ToString()], cancellation);
+
+            // Set after the backup, so that the standby accepts commits by itself once it is promoted.
+            await QueryAsync("alter system set synchronous_standby_names = '*'", cancellation);
+            await QueryAsync("select pg_reload_conf()", cancellation);
+            const string States = "select sync_state from pg_stat_replication";
+            if (!await Polling.UntilAsync(IsSynchronousAsync, s_timeout, cancellation))
+                throw new ClusterException($"{standby.Name} did not become a synchronous standby");
+
+            async Task<bool> IsSynchronousAsync() => await QueryAsync(States, cancellation) == "sync";
+        }
+        catch
+        {
+            // A host that is on must be a working primary or standby.
+            await standby.PowerOffAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Restarts the primary with a fast shutdown.</summary>
+    internal Task RestartAsync() => ControlAsync(Primary, ["restart", "fast"], CancellationToken.None);
+
+    /// <summary>Ends the primary's processes without a checkpoint, and starts it with crash recovery.</summary>
+    internal Task CrashAsync() => ControlAsync(Primary, ["restart", "immediate"], CancellationToken.None);
+
+    /// <summary>Cuts the primary's power, and promotes the standby at once.</summary>
+    internal async Task FailOverAsync()
+    {
+        var standby = Hosts.First(IsStandby);
+        await Primary.PowerOffAsync();
+        await ControlAsync(standby, ["promote"], CancellationToken.None);
+    }
+
+    /// <summary>Ends all of a node's connections, which releases their locks.</summary>
+    internal Task DisconnectAsync(LabHost node, CancellationToken cancellation) =>
+        QueryAsync(
+            $"select pg_terminate_backend(pid) from pg_stat_activity where client_addr = '{LabPlan.GetAddress(node.Name)}'",
+            cancellation
+        );
+
+    private bool IsStandby(LabHost host) => File.Exists($"{lab.HostDirectory(host.Name)}/data/standby.signal");
+
+    private static async Task BootAsync(LabHost host, CancellationToken cancellation)
+    {
+        await host.BootAsync();
+        var address = LabPlan.GetAddress(host.Name);
+        if (!await Polling.UntilAsync(() => Task.FromResult(host.HasAddress(address)), s_timeout, cancellation))
+            throw new ClusterException($"{host.Name} did not boot");
+    }
+
+    private Task<string> ControlAsync(LabHost host, string[] action, CancellationToken cancellation)
+    {
+        var account = UnixAccount.ForDatabase() ?? throw new ClusterException("the lab requires root");
+        string[] command =
+        [
+            "bash",
+            $"{lab.Scripts}/database.sh",
+            lab.HostDirectory(host.Name),
+            PostgresPrograms.FindDirectory(),
+            account.Uid.ToString(CultureInfo.InvariantCulture),
+            account.Gid.ToString(CultureInfo.InvariantCulture),
+            .. action,
+        ];
+        return RunAsync(host, command, cancellation);
+    }
+
+    /// <summary>Connects from the primary's own host, because this machine has no route into the lab.</summary>
+    private Task<string> QueryAsync(string sql, CancellationToken cancellation)
+    {
+        var port = LabPlan.DatabasePort.ToString(CultureInfo.InvariantCulture);
+        string[] command = [.. SelfCommand.Arguments, "lab", "sql", Superuser, Superuser, "127.0.0.1", port, sql];
+        return RunAsync(Primary, command, cancellation);
+    }
+
+    private async Task<string> RunAsync(LabHost host, string[] command, CancellationToken cancellation)
+    {
+        var result = await host.RunAsync(command, s_timeout, cancellation);
+        return result.Ok
+            ? result.Output.Trim()
+            : throw new ClusterException(
+                $"the database on {host.Name} failed: {result.ErrorMessage}{lab.ReadLogTails(host.Name)}"
+            );
+    }
+}
