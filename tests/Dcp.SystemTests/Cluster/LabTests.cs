@@ -28,7 +28,7 @@ public sealed class LabTests
         using var report = JsonDocument.Parse(await File.ReadAllTextAsync(file));
         File.Delete(file);
         JsonElement[] rounds = [.. report.RootElement.GetProperty("rounds").EnumerateArray()];
-        Assert.Equal(9, rounds.Select(round => round.GetProperty("fault").GetString()).Distinct().Count());
+        Assert.Equal(11, rounds.Select(round => round.GetProperty("fault").GetString()).Distinct().Count());
         Assert.All(rounds, round =>
         {
             Assert.Equal(0, round.GetProperty("rowsLost").GetInt32());
@@ -151,17 +151,8 @@ public sealed class LabTests
         }
     }
 
-    private static async Task WaitForAsync(Func<Task<bool>> condition, Func<string> failureMessage)
-    {
-        for (var i = 0; i < 600; i++)
-        {
-            if (await condition())
-                return;
-            await Task.Delay(200);
-        }
-
-        Assert.Fail(failureMessage());
-    }
+    private static Task WaitForAsync(Func<Task<bool>> condition, Func<string> failureMessage) =>
+        Eventually.TrueAsync(condition, failureMessage, seconds: 120);
 
     [Fact]
     public async Task Down_cleans_up_after_an_up_that_was_killed()
