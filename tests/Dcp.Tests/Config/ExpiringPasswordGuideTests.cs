@@ -1,4 +1,3 @@
-using System.Net;
 using Dcp.Server.Config;
 using Dcp.Tests.Conventions;
 
@@ -12,17 +11,23 @@ public sealed class ExpiringPasswordGuideTests
     private static readonly Sample[] s_samples = [.. Sample.Parse(Page, Repository.Read(Page))];
 
     [Fact]
-    public void Every_entry_is_valid_and_an_IP_address_does_not_need_verify_full()
+    public void Every_providers_command_is_valid()
     {
-        foreach (var sample in s_samples.Where(sample => sample.Language == "ini"))
-        {
-            var entries = sample.Text.Split("[pgbouncer]")[0];
-            var (config, problems) = ConfigLoader.LoadText($"{entries}[pgbouncer]\n", Page);
+        string[] commands =
+        [
+            .. from line in Repository.Read(Page).Split('\n')
+            let cells = line.Split(" | ")
+            where cells is [_, ['`', ..], _] && cells[0] != "| provider"
+            select cells[1].Trim('`'),
+        ];
 
+        Assert.Equal(4, commands.Length);
+        Assert.All(commands, command =>
+        {
+            var text = $"[databases]\napp = host=pg1 user=app password_command='{command}'\n[pgbouncer]\n";
+            var (config, problems) = ConfigLoader.LoadText(text, Page);
             Assert.True(config is not null, string.Join('\n', problems));
-            if (config.Databases.Values.Any(entry => IPAddress.TryParse(entry.Host, out _)))
-                Assert.Contains("server_tls_sslmode = verify-ca", sample.Text, StringComparison.Ordinal);
-        }
+        });
     }
 
     [Fact]
