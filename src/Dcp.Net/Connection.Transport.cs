@@ -121,7 +121,7 @@ public abstract partial class Connection
 
         Reactor.RunReady();
         _input.CloseWindow(Reactor.Blocks);
-        if (_receiveState == ReceiveState.On && _input.Length >= _unreadLimit)
+        if (_receiveState == ReceiveState.On && _input.Length >= UnreadLimit)
             PauseReceiving();
     }
 
@@ -181,7 +181,7 @@ public abstract partial class Connection
 
     private void PauseReceiving()
     {
-        (_receiveState, _unreadLimit) = (ReceiveState.Stopping, MaxUnreadBytes);
+        (_receiveState, UnreadLimit) = (ReceiveState.Stopping, MaxUnreadBytes);
         StopReceive();
     }
 

@@ -41,7 +41,6 @@ public abstract partial class Connection : IBufferWriter<byte>
     private InputBuffer _input;
     private OutputQueue _output;
     private EndPoint? _proxiedClient;
-    private int _unreadLimit = MaxUnreadBytes;
 
     /// <summary>
     /// The reactor that may use the connection; null while it moves to another one. Only the reactor that it leaves
@@ -94,8 +93,8 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>Output is waiting for a slow reader. Produce no more until the owner is called.</summary>
     public bool IsCongested { get; private set; }
 
-    /// <summary>Receiving has stopped until the owner consumes some of the input.</summary>
-    public bool IsReceivePaused => _receiveState == ReceiveState.Off && _input.Length > 0;
+    /// <summary>The number of unread bytes at which receiving stops the next time.</summary>
+    internal int UnreadLimit { get; set; } = MaxUnreadBytes;
 
     private protected abstract EndPoint? PeerEndPoint { get; }
 
@@ -109,16 +108,6 @@ public abstract partial class Connection : IBufferWriter<byte>
         if (_receiveState == ReceiveState.Off && _input.Length < MaxUnreadBytes / 2)
             EnsureReceiving();
     }
-
-    /// <summary>Resumes receiving until about <paramref name="count"/> more bytes are waiting.</summary>
-    public void ReadAhead(int count)
-    {
-        _unreadLimit = _input.Length + count;
-        EnsureReceiving();
-    }
-
-    /// <summary>Asks the kernel about the connection; null if it is not a TCP socket.</summary>
-    public virtual TcpStatus? GetTcpStatus() => Interop.SocketDescriptor.GetTcpStatus(Descriptor);
 
     /// <summary>Puts bytes in front of <see cref="Input"/>, as if they had just arrived. They are copied.</summary>
     public void PrependInput(ReadOnlySpan<byte> bytes) => _input.Prepend(bytes, Reactor.Blocks);

@@ -38,7 +38,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     public override int? PeerProcessId => Inner.PeerProcessId;
 
     /// <summary>The connection below.</summary>
-    private protected Connection Inner { get; }
+    internal Connection Inner { get; }
 
     private protected bool IsReleased { get; private set; }
 
@@ -46,8 +46,6 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
 
     /// <summary>The input is read to its end before the output fails.</summary>
     private protected override bool ReadsAfterWriteFailure => false;
-
-    public override TcpStatus? GetTcpStatus() => Inner.GetTcpStatus();
 
     void IConnectionOwner.OnActivity(Connection connection) => Pump();
 

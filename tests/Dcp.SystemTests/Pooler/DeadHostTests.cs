@@ -98,7 +98,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         return config;
     }
 
-    /// <summary>A relay whose sockets can be made to drop all packets, so that it is a dead host to both ends.</summary>
+    /// <summary>A relay whose sockets can drop all packets, so that it is a dead host to both ends.</summary>
     private sealed class CuttableRelay : IAsyncDisposable
     {
         private const int SolSocket = 1,

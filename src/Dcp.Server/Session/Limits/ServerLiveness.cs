@@ -1,3 +1,4 @@
+using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
@@ -12,7 +13,7 @@ internal static class ServerLiveness
     /// <summary>The most that dcp buffers for a client that does not read.</summary>
     private const int MaxReadAhead = 64 << 20;
 
-    /// <summary>Linux reopens a window when a sixteenth of the receive buffer is free, and that has up to 32 MB.</summary>
+    /// <summary>Linux reopens a window when a sixteenth of the receive buffer (up to 32 MB) is free.</summary>
     private const int MaxBytesToOpenWindow = 3 << 20;
 
     /// <summary>Fewer retransmissions may be ordinary packet loss.</summary>
@@ -24,7 +25,7 @@ internal static class ServerLiveness
     {
         if (server.Connection is not { IsAlive: true } connection)
             return;
-        if (connection.IsReceivePaused)
+        if (connection.Input.Length >= Connection.MaxUnreadBytes / 2)
             KeepWindowOpen(server);
         else if (session.Activity == Activity.Query && IsHostDead(session, server))
             server.Abort(s_hostDead);
