@@ -1,5 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Wire;
@@ -28,6 +29,20 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand tex
 
     /// <summary>Reports success.</summary>
     internal abstract void Complete(string tag);
+
+    /// <summary>Sends a notice at once, if the command's sender can receive one.</summary>
+    internal virtual void Notice(string message, string? detail = null) { }
+
+    /// <summary>The command's <see cref="Time"/>, or the default. Null after an error was sent.</summary>
+    internal TimeSpan? ParseTime(string command, TimeSpan defaultTime)
+    {
+        if (Time is null)
+            return defaultTime;
+        if (ValueKinds.Seconds.TryParse(Time, out var time))
+            return time;
+        Error($"{command} expects a duration such as 90 or 5min, not '{Time}'");
+        return null;
+    }
 
     /// <summary>Reports an error.</summary>
     internal abstract void Error(string message, string sqlState = SqlState.ProtocolViolation, string? detail = null);

@@ -3,17 +3,17 @@ using Dcp.Server.Config.Ini;
 namespace Dcp.Server.Admin;
 
 /// <summary>
-/// Parses the console's commands: <c>WORD [WORD] [CLUSTER] [;]</c>, <c>RECONNECT_CLIENTS db time [CLUSTER] [;]</c> and
+/// Parses the console's commands: <c>WORD [WORD] [CLUSTER] [;]</c>, <c>WORD db time [CLUSTER] [;]</c> and
 /// <c>SET key =|to value [;]</c>. A word consists of ASCII letters, digits and underscores, or of any characters in
 /// double quotes. The value of a SET may also have dots and dashes, or be a string in single quotes. Quotes within a
 /// word are doubled.
 /// </summary>
 internal static class CommandParser
 {
-    /// <summary>The command with a time after its argument.</summary>
-    internal const string TimedCommand = "RECONNECT_CLIENTS";
-
     private const string AllNodes = "CLUSTER";
+
+    /// <summary>The commands with a time after their argument.</summary>
+    private static readonly string[] s_timedCommands = ["PAUSE", "RECONNECT_CLIENTS", "WAIT_CLOSE"];
 
     /// <summary>The command, or null if the text is not one. Never throws.</summary>
     /// <param name="hasCluster">CLUSTER as an additional last word stands for all nodes. Otherwise it is an ordinary
@@ -38,7 +38,7 @@ internal static class CommandParser
             return new ParsedCommand(word, argument, null);
         if (hasSeparator && cursor.EndsWith(AllNodes))
             return new ParsedCommand(word, argument, null, IsForAllNodes: true);
-        if (hasSeparator && EqualsIgnoreCase(word, TimedCommand))
+        if (hasSeparator && s_timedCommands.Contains(word, StringComparer.OrdinalIgnoreCase))
             return WithTime(new ParsedCommand(word, argument, null), ref cursor);
         if (!EqualsIgnoreCase(word, "set") || argument.Length == 0)
             return null;

@@ -56,11 +56,14 @@ internal sealed class ConsoleContext(
     internal void SyntaxError() =>
         Error($"invalid command '{(query.Length <= MaxEchoLength ? query : query[..MaxEchoLength])}', use SHOW HELP;");
 
-    internal void Notice(string message, string? detail = null) =>
+    internal override void Notice(string message, string? detail = null)
+    {
         BackendMessages.WriteNoticeResponse(
             session.Connection,
             ErrorFields.Create("NOTICE", SqlState.SuccessfulCompletion, message, detail)
         );
+        session.Connection.Flush();
+    }
 
     /// <summary>
     /// False also if the client has disconnected, or has cancelled the command. It has then received an error, after

@@ -9,6 +9,8 @@ namespace Dcp.Server.Admin;
 internal sealed class NodeContext(IPoolerControl control, ParsedCommand text, TimeSpan timeout)
     : CommandContext(control, text)
 {
+    private long? _startedAt;
+
     internal override Reactor Reactor => Control.Host.Reactors[0];
 
     internal bool Succeeded { get; private set; }
@@ -22,7 +24,7 @@ internal sealed class NodeContext(IPoolerControl control, ParsedCommand text, Ti
 
     internal override async ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null)
     {
-        var startedAt = Reactor.Clock.GetTimestamp();
+        var startedAt = _startedAt ??= Reactor.Clock.GetTimestamp();
         while (!isDone())
         {
             if (Reactor.Clock.GetElapsedTime(startedAt) >= timeout)

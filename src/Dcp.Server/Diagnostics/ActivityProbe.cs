@@ -42,7 +42,7 @@ internal static class ActivityProbe
             return view with { Failure = $"this is not supported on {other.Dialect.Name}" };
         var (session, failure) = await SideConnection.OpenAsync(pool, host);
         if (session is null)
-            return view with { Failure = failure };
+            return WithFailure(view, failure!);
         using (session)
             return await ReadAsync(session, view, [.. poolPids.Select(server => server.ProcessId)]);
     }
@@ -67,7 +67,7 @@ internal static class ActivityProbe
         if (failure is null)
             (rows, failure) = await session.QueryAsync(SessionsSql);
         if (failure is not null)
-            return view with { Failure = SideConnection.Describe(failure) };
+            return WithFailure(view, failure);
         var blocked = samples.FindAll(sample => sample is { IsOwn: true, Wait: "Lock" });
         return view with
         {
@@ -82,6 +82,13 @@ internal static class ActivityProbe
                 .ToDictionary(backend => backend.ProcessId),
         };
     }
+
+    private static ActivitySnapshot WithFailure(ActivitySnapshot view, CheckResult failure) =>
+        view with
+        {
+            Failure = SideConnection.Describe(failure),
+            IsTimeout = failure.IsTimeout,
+        };
 
     private static Backend ParseBackend(string?[] row) =>
         new(

@@ -9,6 +9,9 @@ internal sealed record ActivitySnapshot(TargetState? Host, long At)
     /// <summary>The reason why the database could not be asked; null if it has answered.</summary>
     internal string? Failure { get; init; }
 
+    /// <summary>The failure is that the database did not answer in time.</summary>
+    internal bool IsTimeout { get; init; }
+
     /// <summary>The mean number of statements that use CPU or disk, of all sessions that the user may see.</summary>
     internal double MeanActive { get; init; }
 

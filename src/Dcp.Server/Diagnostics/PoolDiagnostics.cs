@@ -25,6 +25,9 @@ internal sealed class PoolDiagnostics(SessionHost host)
     private readonly Reactor _reactor = host.Reactors[0];
     private readonly ConcurrentDictionary<Pool, PoolMonitor> _monitors = new(concurrencyLevel: 1, capacity: 1);
     private readonly List<PoolMonitor> _suspects = [];
+    private readonly HashSet<Database> _stalled = [];
+    private readonly HostProber _hostProber = new(host.Pools);
+    private readonly ServerWaitReporter _waitReporter = new(host);
     private long _sampledAt = Never;
     private long _watchedAt = Never;
 
@@ -58,6 +61,8 @@ internal sealed class PoolDiagnostics(SessionHost host)
         if (host.IsSuspended)
             return;
         SamplePools();
+        _hostProber.Sample(_stalled);
+        _waitReporter.Sample();
         if (_suspects.Count == 0)
             return;
         if (IsWatched)
@@ -78,6 +83,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
         }
 
         _suspects.Clear();
+        _stalled.Clear();
         var pools = host.Pools.All;
         for (var i = 0; i < pools.Count; i++)
         {
@@ -87,6 +93,8 @@ internal sealed class PoolDiagnostics(SessionHost host)
                 _monitors[pools[i]] = monitor = new PoolMonitor(pools[i]);
             if (monitor.IsTroubled || monitor.MayBeBlocked)
                 _suspects.Add(monitor);
+            if (monitor.IsStalled)
+                _stalled.Add(pools[i].Database);
         }
     }
 
@@ -114,6 +122,6 @@ internal sealed class PoolDiagnostics(SessionHost host)
     {
         var holders = (await ServerHolder.ReadAllAsync(host)).ToLookup(holder => holder.Pool);
         foreach (var monitor in monitors)
-            monitor.Analyze(holders);
+            monitor.Analyze(holders, _hostProber);
     }
 }

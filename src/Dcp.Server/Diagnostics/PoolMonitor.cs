@@ -47,6 +47,9 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>The pool has a long statement. Only the database knows whether it waits for a lock.</summary>
     internal bool MayBeBlocked { get; private set; }
 
+    /// <summary>Clients wait for a server, and no statement has finished since the last sample.</summary>
+    internal bool IsStalled { get; private set; }
+
     internal bool NeedsProbe => Probe.IsCompleted && (Activity is null || IsOlderThan(Activity.At, s_period));
 
     /// <summary>The findings need renewing, although no operator watches them.</summary>
@@ -72,6 +75,7 @@ internal sealed class PoolMonitor(Pool pool)
             Activity = null;
         Symptoms second = new(before, _load, _time);
         var isPaused = pool.Database.IsPaused || pool.Set.IsAllPaused;
+        IsStalled = second.IsStalled && _load.QueryTime == before.QueryTime && !isPaused;
         MayBeBlocked = second.HasLongRequest && !isPaused;
         if (
             second.HasForgottenTransaction
@@ -96,12 +100,16 @@ internal sealed class PoolMonitor(Pool pool)
     internal void StartProbe() => Probe = pool.Set.Log.WatchAsync(ProbeAsync(), $"{pool.Name()} diagnosis");
 
     /// <summary>Reports the present findings, and ends the others.</summary>
-    internal void Analyze(ILookup<Pool, ServerHolder> holders)
+    internal void Analyze(ILookup<Pool, ServerHolder> holders, HostProber prober)
     {
         if (pool.IsRemoved || !(IsTroubled || MayBeBlocked))
             return;
         SlowPoolAnalyzer analyzer = new(pool, new Symptoms(_recent?.Peek() ?? _load, _load, _time), holders, Activity);
         var (cause, isSteady) = (analyzer.FindCause(), _troubledSamples >= DebounceSamples);
+        // A frozen database looks like a full pool until its probe has timed out.
+        if (cause?.Kind is ProblemKind.Pool && prober.IsProbing(pool.Database))
+            return;
+
         // The waits of a stall are counted when it ends, and would then look like a pool that is too small.
         if (_load.Waiting > 0 || cause?.Kind is not (ProblemKind.Pool or ProblemKind.Busy))
             Report(ref _cause, isSteady || cause?.Kind == ProblemKind.Lock ? cause : null);

@@ -38,6 +38,9 @@ internal sealed record ServerHolder(Pool Pool, long Id, ServerUse Use, long Sinc
             _ => "keeps its server",
         };
 
+    /// <summary>The same after "has been".</summary>
+    internal string ActivityText => Use == ServerUse.Pinned ? "idle" : State;
+
     /// <summary>Reads all clients that have a server. Any thread.</summary>
     internal static async Task<IReadOnlyList<ServerHolder>> ReadAllAsync(SessionHost host) =>
         [.. (await host.CollectAsync(From)).OfType<ServerHolder>()];

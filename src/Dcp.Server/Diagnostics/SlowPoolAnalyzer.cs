@@ -44,7 +44,8 @@ internal sealed class SlowPoolAnalyzer(
 
     /// <summary>The cause; null if there is no problem, or if another one already explains it.</summary>
     internal Finding? FindCause() =>
-        FindLockHolder()
+        FindSilentHost()
+        ?? FindLockHolder()
         ?? FindIdleTransaction()
         ?? (
             symptoms.HasWaitingClients
@@ -74,6 +75,21 @@ internal sealed class SlowPoolAnalyzer(
         _holders.Where(holder => holder.Use == use && holder.Duration >= Symptoms.LongThreshold);
 
     private bool IsHalfOfServers(double count) => count > 0 && count * 2 >= _snapshot.InUse;
+
+    /// <summary>A host ignores new connections, or accepts them and then answers nothing.</summary>
+    private Finding? FindSilentHost()
+    {
+        var hosts = pool.Database.Targets?.Members ?? [];
+        var silent = hosts.FirstOrDefault(host => host is { IsSilent: true, ActiveCount: > 0 })
+            ?? (activity is { IsTimeout: true } && symptoms.Transactions == 0 ? activity.Host : null);
+        return silent is null || !symptoms.HasWaitingClients
+            ? null
+            : new Finding(
+                ProblemKind.Database,
+                $"the database at {silent.Entry.Target} is not responding.{QueueText}",
+                "Check its host and the network. A larger pool will not help."
+            );
+    }
 
     /// <summary>One session holds a lock that statements have waited for long.</summary>
     private Finding? FindLockHolder()
@@ -112,7 +128,7 @@ internal sealed class SlowPoolAnalyzer(
         if (client is not null)
             return (
                 client.Name,
-                $" and has been {(client.Use == ServerUse.Pinned ? "idle" : client.State)} for {FormatDuration(client.Duration)}"
+                $" and has been {client.ActivityText} for {FormatDuration(client.Duration)}"
                     + (snapshot.FindBackend(client)?.Statement is null ? "" : last),
                 $"KILL_CLIENT {client.Id} disconnects it."
             );

@@ -79,7 +79,7 @@ internal sealed partial class Pooler
     private void Drain(ShutdownMode mode, long startedAt)
     {
         var first = _transport.Reactors[0];
-        if (mode == ShutdownMode.WaitForServers && Host.Pools.All.All(pool => pool.Snapshot().InUse == 0))
+        if (mode != ShutdownMode.Immediate && ShutdownWait.Poll(Host, mode, first.Elapsed(startedAt, first.Now)))
         {
             mode = ShutdownMode.Immediate;
             startedAt = first.Now;

@@ -44,6 +44,10 @@ internal sealed partial class Pool
         Discard(WithLock(scheduler => scheduler.MarkForClose(null, reason)), reason);
     }
 
+    /// <summary>Keeps a server that only a pause has marked, or returns the reason to close it. Any thread.</summary>
+    internal CloseReason? CancelPause(ServerConnection server) =>
+        WithLock(_ => server.CloseReason == CloseReason.Paused ? server.CloseReason = null : server.CloseReason);
+
     /// <summary>
     /// Closes connections that listen for clients. Others replace them if they are still needed. Any thread.
     /// </summary>

@@ -62,6 +62,7 @@ internal static class SessionHeartbeat
             return;
         }
 
+        PinnedPause.Update(session);
         if (session.ReadRouter is { IsOnStandby: true })
             PrimaryFallback.OnHeartbeat(session, server);
 

@@ -206,6 +206,7 @@ internal sealed class SessionHost
     {
         ShutdownRequest = request;
         Stop(request, session => session.State == ClientState.Waiting);
+        ForEach(PinnedPause.Update);
     }
 
     /// <summary>The reason to disconnect a client before its next transaction; null if it may stay.</summary>
@@ -340,26 +341,20 @@ internal sealed class SessionHost
     }
 
     /// <summary>Applies changed time limits to connected clients.</summary>
-    internal void ReconfigureSessions()
-    {
-        foreach (var (reactor, set) in Reactors.Zip(_sets))
-        {
-            reactor.Post(() => set.ForEach(SessionReconfiguration.Apply));
-        }
-    }
+    internal void ReconfigureSessions() => ForEach(SessionReconfiguration.Apply);
 
     /// <summary>Ends the sessions that <paramref name="predicate"/> selects.</summary>
-    internal void Stop(StopRequest request, Func<ClientSession, bool> predicate)
+    internal void Stop(StopRequest request, Func<ClientSession, bool> predicate) =>
+        ForEach(session =>
+        {
+            if (predicate(session))
+                session.Stop(request);
+        });
+
+    /// <summary>Runs an action for every session, soon, on the session's own reactor.</summary>
+    internal void ForEach(Action<ClientSession> action)
     {
         foreach (var (reactor, set) in Reactors.Zip(_sets))
-        {
-            reactor.Post(() =>
-                set.ForEach(session =>
-                {
-                    if (predicate(session))
-                        session.Stop(request);
-                })
-            );
-        }
+            reactor.Post(() => set.ForEach(action));
     }
 }

@@ -28,6 +28,8 @@ internal sealed record CheckResult(bool Passed, string Code, string Info)
     /// <summary>The target has not answered, or is starting or stopping. No other login would get further.</summary>
     internal bool IsHostFailure => !Passed && (Code != "L7STS" || SqlState == Wire.SqlState.CannotConnectNow);
 
+    internal bool IsTimeout => Code.EndsWith("TOUT", StringComparison.Ordinal);
+
     /// <summary>The duration of the check.</summary>
     internal TimeSpan Duration { get; init; }
 

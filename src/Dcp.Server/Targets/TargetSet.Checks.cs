@@ -266,6 +266,7 @@ internal sealed partial class TargetSet
             lock (_gate)
             {
                 OnRecovered(targetState);
+                targetState.SetUnreachable(null);
                 targetState.ConsecutiveFailures = 0;
                 targetState.AvoidUntil = 0;
             }

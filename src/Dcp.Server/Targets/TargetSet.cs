@@ -131,6 +131,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             targetState.LastReachedOrder = ++_order;
+            targetState.SetUnreachable(null);
             if (targetState.ConsecutiveFailures == 0)
                 return;
             targetState.ConsecutiveFailures = 0;

@@ -10,6 +10,9 @@ namespace Dcp.Server.Targets;
 /// </summary>
 internal sealed class TargetState
 {
+    /// <summary>The <see cref="UnreachableReason"/> of a host that accepts no connection and refuses none.</summary>
+    internal const string Silent = "not responding";
+
     /// <summary>The part of its weight that a target has directly after it has come back.</summary>
     private const double SlowStartFloor = 0.01;
 
@@ -183,6 +186,16 @@ internal sealed class TargetState
     /// <summary>Existing connections may continue.</summary>
     internal bool IsUp => EffectiveAdmin != AdminState.Maint && IsHealthy && Successor is null;
 
+    /// <summary>The error of dcp's last login or probe; null if it reached the database's host.</summary>
+    internal string? UnreachableReason { get; private set; }
+
+    internal bool IsSilent => UnreachableReason == Silent;
+
+    /// <summary>
+    /// The state for every view, from all evidence. Unlike <see cref="IsUp"/>, it does not decide where connections go.
+    /// </summary>
+    internal bool IsServing => IsUp && UnreachableReason is null;
+
     /// <summary>The target is drained only because the host has announced its shutdown.</summary>
     internal bool IsDrainedByShutdown =>
         IsShuttingDown && Admin == AdminState.Ready && (Agent?.Admin ?? AdminState.Ready) == AdminState.Ready;
@@ -263,7 +276,14 @@ internal sealed class TargetState
     }
 
     /// <summary>Updates the times for up and down after a possible change.</summary>
-    internal void UpdateUptime() => Uptime.Update(IsUp, EffectiveAdmin);
+    internal void UpdateUptime() => Uptime.Update(IsServing, EffectiveAdmin);
+
+    /// <summary>Records whether the host could be reached. Any thread.</summary>
+    internal void SetUnreachable(string? reason)
+    {
+        UnreachableReason = reason;
+        UpdateUptime();
+    }
 
     /// <summary>Counts bytes. Any thread.</summary>
     internal void RecordTraffic(long received, long sent)

@@ -68,6 +68,9 @@ internal enum ProblemKind
 
     /// <summary>Clients give up while they wait.</summary>
     Overload,
+
+    /// <summary>PAUSE or a shutdown waits for clients to release their servers.</summary>
+    Wait,
 }
 
 internal static class ProblemKindLabels
@@ -92,6 +95,7 @@ internal static class ProblemKindLabels
             ProblemKind.Lock => "lock",
             ProblemKind.Pinned => "pinned",
             ProblemKind.Overload => "overload",
+            ProblemKind.Wait => "wait",
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
 }

@@ -225,14 +225,12 @@ public sealed class ControlTests
         Assert.True(world.Pooler.Ended.IsCompleted);
     }
 
-    [Theory]
-    [InlineData("transaction", "create temp table t")]
-    [InlineData("session", "echo idle")]
-    public async Task A_shutdown_that_waits_for_servers_waits_for_clients_that_keep_one(string mode, string sql)
+    [Fact]
+    public async Task A_shutdown_that_waits_for_servers_waits_for_clients_in_session_pooling()
     {
-        await using var world = World.Start($"pool_mode = {mode}");
+        await using var world = World.Start("pool_mode = session");
         var client = world.Login();
-        client.Execute(sql);
+        client.Execute("echo idle");
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(2);
 

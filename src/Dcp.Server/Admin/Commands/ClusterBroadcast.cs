@@ -19,7 +19,10 @@ internal static class ClusterBroadcast
         }
 
         call.Log($"{command.Name} CLUSTER");
-        var text = string.Concat(command.Name, Quote(call.Argument), Quote(call.Time ?? ""));
+        var text =
+            call.Time is { } time ? command.Name + Quote(call.Argument) + Quote(time)
+            : call.Argument.Length > 0 ? command.Name + Quote(call.Argument)
+            : command.Name;
         var running = cluster.RunAsync(text);
         if (!await call.WaitUntilAsync(() => running.IsCompleted))
             return;
@@ -43,8 +46,7 @@ internal static class ClusterBroadcast
         );
     }
 
-    private static string Quote(string word) =>
-        word.Length == 0 ? "" : $" \"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    private static string Quote(string word) => $" \"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static string FormatResult(NodeResult result) => $"{result.Node}: {result.Text}";
 }

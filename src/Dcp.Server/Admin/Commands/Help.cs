@@ -18,7 +18,7 @@ internal static class Help
         	SET TARGET <owner>/<name> STATE ready|drain|maint
         	SET TARGET <owner>/<name> WEIGHT <number>|<percent>%
         	RELOAD
-        	PAUSE [<db>]
+        	PAUSE [<db> [<time>]]
         	RESUME [<db>]
         	DISABLE <db>
         	ENABLE <db>
@@ -28,7 +28,7 @@ internal static class Help
         	KILL_CLIENT <client_id>
         	SHUTDOWN
         	SHUTDOWN WAIT_FOR_SERVERS|WAIT_FOR_CLIENTS
-        	WAIT_CLOSE [<db>]
+        	WAIT_CLOSE [<db> [<time>]]
         	DRAIN "<address> [<milliseconds>]"
         	ACCEPT "<address>"
         	PAUSE|RESUME|DISABLE|ENABLE|RECONNECT|RECONNECT_CLIENTS ... CLUSTER

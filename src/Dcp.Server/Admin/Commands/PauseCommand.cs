@@ -1,10 +1,14 @@
+using Dcp.Server.Diagnostics;
 using Dcp.Server.Pools;
+using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
-/// <c>PAUSE [db]</c>: closes servers as soon as their clients give them back, while clients wait. The answer comes when
-/// no server is left. The pause continues until RESUME, even if the client that sent the command disconnects.
+/// <c>PAUSE [db [time]]</c>: closes servers as soon as their clients give them back, while clients wait. The answer
+/// comes when only the parked servers of pinned clients are left. The pause continues until RESUME, even if the client
+/// that sent the command disconnects.
 /// </summary>
 internal sealed class PauseCommand() : NodeCommand("PAUSE")
 {
@@ -17,6 +21,8 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
             return;
         }
 
+        if (ServerWait.Begin(call, Name) is not { } wait)
+            return;
         Func<bool> isPaused;
         IEnumerable<Pool> affected;
         Action resume;
@@ -39,16 +45,17 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
             resume = () => PoolSet.Resume([database]);
         }
 
-        if (
-            !await call.WaitUntilAsync(
-                () => !isPaused() || affected.All(pool => pool.Snapshot().Servers.Count == 0),
-                resume
-            )
-        )
+        call.Host.ForEach(PinnedPause.Update);
+        if (!await wait.RunAsync(() => isPaused() ? ServerWaitReporter.GetUnparked(affected) : [], resume))
             return;
-        if (isPaused())
-            call.Complete(Name);
-        else
+        if (!isPaused())
+        {
             call.Error("resumed before all server connections were closed");
+            return;
+        }
+
+        if (affected.Sum(pool => pool.Snapshot().Servers.Count) is > 0 and var parked)
+            call.Notice($"pinned clients keep {Plural.Format(parked, "server connection")} open; see SHOW HOLDERS");
+        call.Complete(Name);
     }
 }

@@ -1,4 +1,3 @@
-using Dcp.Server.Config.Schema;
 using Dcp.Server.Pools;
 
 namespace Dcp.Server.Admin.Commands;
@@ -7,19 +6,14 @@ namespace Dcp.Server.Admin.Commands;
 /// <c>RECONNECT_CLIENTS [db [time]]</c>: disconnects all present clients between two transactions, one after the other
 /// within the time, so that they connect again, perhaps to another node. Answers at once, with their number.
 /// </summary>
-internal sealed class ReconnectClientsCommand() : NodeCommand(CommandParser.TimedCommand)
+internal sealed class ReconnectClientsCommand() : NodeCommand("RECONNECT_CLIENTS")
 {
     private static readonly TimeSpan s_defaultDuration = TimeSpan.FromMinutes(1);
 
     internal override async Task RunLocalAsync(CommandContext call)
     {
-        var duration = s_defaultDuration;
-        if (call.Time is { } time && !ValueKinds.Seconds.TryParse(time, out duration))
-        {
-            call.Error($"{Name} expects a duration such as 90 or 5min, not '{time}'");
+        if (call.ParseTime(Name, s_defaultDuration) is not { } duration)
             return;
-        }
-
         HashSet<Database> databases;
         if (call.Argument.Length == 0)
         {

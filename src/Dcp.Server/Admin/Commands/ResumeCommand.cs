@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Session;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -46,6 +47,7 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
             PoolSet.Resume([database]);
         }
 
+        call.Host.ForEach(PinnedPause.Update);
         call.Complete(Name);
         return Task.CompletedTask;
     }

@@ -1,25 +1,45 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Session;
 
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
-/// <c>WAIT_CLOSE [db]</c>: answers when all servers that have to be closed are gone (after RECONNECT, or after a RELOAD
-/// that changed the database).
+/// <c>WAIT_CLOSE [db [time]]</c>: answers when all servers that have to be closed are gone (after RECONNECT, or after a
+/// RELOAD that changed the database). A pinned client may never release its server, so it is disconnected between two
+/// transactions once the wait is long.
 /// </summary>
 internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
 {
     internal override async Task RunLocalAsync(CommandContext call)
     {
-        if (call.FindPools("wait in") is not { } pools)
+        if (ServerWait.Begin(call, Name) is not { } wait || call.FindPools("wait in") is not { } pools)
             return;
         call.Log(Name);
-        if (await call.WaitUntilAsync(() => !pools.Any(pool => IsClosing(pool))))
+        if (await wait.RunAsync(Poll))
             call.Complete(Name);
+
+        IEnumerable<ServerConnection> Poll()
+        {
+            HashSet<ServerConnection> closing = [.. pools.SelectMany(GetClosing)];
+            if (wait.IsLong && closing.Count > 0)
+                call.Host.ForEach(session => DisconnectIfPinned(session, closing));
+            return closing;
+        }
     }
 
-    private static bool IsClosing(Pool pool)
+    private static IEnumerable<ServerConnection> GetClosing(Pool pool)
     {
         var snapshot = pool.Snapshot();
-        return snapshot.Servers.Concat(snapshot.Listening).Any(server => server.CloseReason is not null);
+        return snapshot.Servers.Concat(snapshot.Listening).Where(server => server.CloseReason is not null);
+    }
+
+    private static void DisconnectIfPinned(ClientSession session, HashSet<ServerConnection> closing)
+    {
+        if (
+            session.Lease.Server is { CloseReason: { } reason } server
+            && closing.Contains(server)
+            && PinnedPause.IsIdlePinned(session)
+        )
+            session.Stop(PinnedPause.CreateStopRequest(reason));
     }
 }

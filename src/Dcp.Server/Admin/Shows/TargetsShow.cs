@@ -97,6 +97,8 @@ internal sealed class TargetsShow()
             return $"DOWN ({successor.Name} is the primary)";
         if (target.Agent?.IsUp == false)
             return "DOWN (agent)";
+        if (target is { UnreachableReason: { } reason, IsHealthy: true })
+            return $"DOWN ({reason})";
         var health = target.Health?.Report switch
         {
             null => "no check",

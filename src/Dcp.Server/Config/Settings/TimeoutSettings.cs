@@ -41,6 +41,7 @@ public sealed partial record PoolerSettings
     public TimeSpan DnsZoneCheckPeriod { get; init; }
     public TimeSpan FileCheckPeriod { get; init; }
     public TimeSpan ShutdownNotice { get; init; }
+    public TimeSpan ShutdownTimeout { get; init; }
 
     /// <summary>The query that checks an idle server; null for no check.</summary>
     public string? CheckQuery =>
@@ -262,6 +263,13 @@ internal static class TimeoutSettings
             (s, v) => s with { ShutdownNotice = v },
             "How long dcp keeps serving after a shutdown request. Meanwhile /ready returns 503, so that load balancers "
                 + "send new clients elsewhere."
+        ),
+        new TimeSetting(
+            "shutdown_timeout = 0",
+            s => s.ShutdownTimeout,
+            (s, v) => s with { ShutdownTimeout = v },
+            "How long a graceful shutdown, or the old process after an online restart, waits before it disconnects "
+                + "the remaining clients."
         ),
     ];
 }

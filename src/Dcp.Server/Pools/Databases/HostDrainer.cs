@@ -27,8 +27,12 @@ internal static class HostDrainer
             isSuspect |= decision.Action == DrainAction.Suspect;
             if (decision.Action is not (DrainAction.Drain or DrainAction.Abort))
                 continue;
+            // Any other node can run the requests of a silent one. A primary's may only be delayed.
+            var abort =
+                decision.Action == DrainAction.Abort
+                || (target is { IsSilent: true, IsHealthy: false } && !database.Config.Dialect.HasStandbys);
             foreach (var pool in database.Pools.All)
-                pool.DrainTarget(target, decision.Reason!, abort: decision.Action == DrainAction.Abort);
+                pool.DrainTarget(target, decision.Reason!, abort);
         }
 
         database.HasSuspectHost = isSuspect;

@@ -22,10 +22,16 @@ internal sealed class HostFailures(TargetSet targets)
         target.Release();
         if (failure.Error.SqlState == SqlState.TooManyConnections)
             _tooManyConnections = failure;
-        if (failure.ConnectError is { } reason)
-            _reasons[target] = reason;
-        else
+        if (failure.ConnectError is not { } reason)
+        {
             _anyHostReached = true;
+            return;
+        }
+
+        _reasons[target] = reason;
+        // A probe's verdict stays until the next probe, because it decides about running requests.
+        if (!target.IsSilent)
+            target.SetUnreachable(reason);
     }
 
     /// <summary>

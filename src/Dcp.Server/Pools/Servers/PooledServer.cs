@@ -94,8 +94,18 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// </summary>
     internal CloseReason? CloseReason { get; set; }
 
+    /// <summary>Its pinned client runs nothing until RESUME, so PAUSE need not wait. Any thread may read.</summary>
+    internal bool IsParked { get; set; }
+
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
     internal int PendingCancels { get; set; }
+
+    /// <summary>Keeps an earlier reason, except a pause, which a pinned client's server may outlast.</summary>
+    internal void MarkForClose(CloseReason reason)
+    {
+        if (CloseReason is null || CloseReason == CloseReason.Paused)
+            CloseReason = reason;
+    }
 
     /// <summary>The server could run a request of a client with these parameters as it is.</summary>
     internal virtual bool MatchesParameters(ParameterValues parameters) => true;

@@ -25,13 +25,13 @@ internal static class SideConnection
     }
 
     /// <summary>Connects and logs in. Without a session, the result has the reason.</summary>
-    internal static async Task<(CheckSession? Session, string? Failure)> OpenAsync(Pool pool, TargetState? host)
+    internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(Pool pool, TargetState? host)
     {
         if (host?.EndPoint is not { } endPoint)
-            return (null, "the pool has no server connection");
+            return (null, CheckResult.Fail("", "the pool has no server connection"));
         if (FindReachedLimit(pool) is { } limit)
-            return (null, $"{limit.SettingName} has been reached");
-        var (session, failure) = await CheckSession.OpenAsync(
+            return (null, CheckResult.Fail("", $"{limit.SettingName} has been reached"));
+        return await CheckSession.OpenAsync(
             new CheckRequest(
                 pool.Reactors[0],
                 endPoint,
@@ -40,7 +40,6 @@ internal static class SideConnection
                 await GetAccessAsync(pool, host)
             )
         );
-        return (session, failure is null ? null : Describe(failure));
     }
 
     /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>

@@ -127,7 +127,7 @@ internal sealed class PinnedOverflow(SessionHost host)
             return (0, $"this is not supported on {other.Dialect.Name}");
         var (session, connectError) = await SideConnection.OpenAsync(pool, target);
         if (session is null)
-            return (0, connectError);
+            return (0, SideConnection.Describe(connectError!));
         using (session)
         {
             var (rows, failure) = await session.QueryAsync(HeadroomQuery);

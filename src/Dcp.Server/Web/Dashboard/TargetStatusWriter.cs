@@ -30,7 +30,7 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteString("name", member.Name);
         json.WriteString("address", member.EndPoint?.ToString());
         json.WriteString("status", TargetsShow.Status(member));
-        json.WriteBoolean("up", member.IsUp);
+        json.WriteBoolean("up", member.IsServing);
         json.WriteString("admin", member.EffectiveAdmin.ToLabel());
         json.WriteNumber("weight", Math.Round(member.GetEffectiveWeight(clock, clock.GetTimestamp()), 2));
         json.WriteBoolean("backup", member.Entry.Backup);

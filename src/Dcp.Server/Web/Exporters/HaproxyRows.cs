@@ -179,6 +179,7 @@ internal sealed class HaproxyRows(TimeProvider clock)
         {
             { EffectiveAdmin: AdminState.Maint } => "MAINT",
             { Agent.IsUp: false } => "DOWN (agent)",
+            { UnreachableReason: not null, IsHealthy: true } => "DOWN",
             { Health: null } => target.EffectiveAdmin == AdminState.Drain ? "DRAIN" : "no check",
             { IsUp: true, EffectiveAdmin: AdminState.Drain } => "DRAIN",
             _ => Admin.Shows.TargetsShow.Status(target).Replace("DRAIN (", "", StringComparison.Ordinal).TrimEnd(')'),

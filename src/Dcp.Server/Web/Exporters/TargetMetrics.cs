@@ -25,7 +25,7 @@ internal static class TargetMetrics
 
     private static readonly Metric<(TargetState Member, TimeProvider Clock)>[] s_targetMetrics =
     [
-        new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Member.IsUp ? 1 : 0),
+        new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Member.IsServing ? 1 : 0),
         new("dcp.target.connection.count", "{connection}", Gauge, "Current connections to the target.", t =>
             t.Member.ActiveCount
         ),

@@ -1,0 +1,96 @@
+using System.Net;
+using Dcp.Net;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+using Dcp.Wire;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>
+/// Finds out whether a database's host still responds, when its pool has stalled or its check has timed out, and until
+/// an unreachable one is back. The probe is a request for encryption, which takes none of the database's connections.
+/// On the first reactor.
+/// </summary>
+internal sealed class HostProber(PoolSet pools)
+{
+    internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Entries may share a host by the hundred, and one probe serves them all.</summary>
+    private readonly Dictionary<EndPoint, Probe> _probes = [];
+
+    private readonly Reactor _reactor = pools.Reactors[0];
+
+    /// <summary>dcp does not know yet whether a host of this database responds.</summary>
+    internal bool IsProbing(Database database) =>
+        _probes.Values.Any(probe => !probe.IsDone && probe.Targets.Any(entry => entry.Database == database));
+
+    /// <summary>Called once a second.</summary>
+    /// <param name="stalled">The databases whose clients wait while no statement finishes.</param>
+    internal void Sample(IReadOnlySet<Database> stalled)
+    {
+        foreach (var (endPoint, probe) in _probes)
+        {
+            if (probe.IsDone && _reactor.Elapsed(probe.StartedAt, _reactor.Now) >= s_interval)
+                _probes.Remove(endPoint);
+        }
+
+        foreach (var database in pools.Registry.Databases)
+        {
+            var members = database.Targets?.Members ?? [];
+            for (var i = 0; i < members.Count; i++)
+            {
+                if (members[i] is { EndPoint: { } endPoint } target && IsSuspect(target, stalled.Contains(database)))
+                    Join(endPoint, database, target);
+            }
+        }
+    }
+
+    private static bool IsSuspect(TargetState target, bool isStalled) =>
+        target.Admin != AdminState.Maint
+        && (
+            // The checks of a host that they find down will show when it is back.
+            (target.UnreachableReason is not null && target.IsHealthy)
+            || (target.ActiveCount > 0 && (isStalled || target.Health?.Report.Last is { IsTimeout: true }))
+        );
+
+    private void Join(EndPoint endPoint, Database database, TargetState target)
+    {
+        var isNew = !_probes.TryGetValue(endPoint, out var probe);
+        probe ??= _probes[endPoint] = new Probe(_reactor.Now);
+        probe.Targets.Add((database, target));
+        if (isNew)
+            _ = pools.Log.WatchAsync(RunAsync(endPoint, probe), "host probe");
+    }
+
+    private async Task RunAsync(EndPoint endPoint, Probe probe)
+    {
+        var (check, failure) = await CheckConnection.OpenAsync(_reactor, endPoint, Timeout);
+        using (check)
+        {
+            if (check is not null)
+            {
+                // After a request for TLS, PostgreSQL would log the missing handshake.
+                FrontendMessages.WriteGssEncRequest(check.Connection);
+                check.Connection.Flush();
+                while (check.Connection.Input.IsEmpty && await check.WaitAsync()) { }
+                failure = check.Connection.Input.IsEmpty && check.IsExpired ? check.NoResponseFailure("L7") : null;
+            }
+        }
+
+        probe.IsDone = true;
+        foreach (var (database, target) in probe.Targets)
+        {
+            target.SetUnreachable(failure is { IsTimeout: true } ? TargetState.Silent : failure?.Info);
+            if (target is { IsSilent: true, IsHealthy: false })
+                HostDrainer.Run(database);
+        }
+    }
+
+    private sealed record Probe(long StartedAt)
+    {
+        internal HashSet<(Database Database, TargetState Target)> Targets { get; } = [];
+
+        internal bool IsDone { get; set; }
+    }
+}
