@@ -19,16 +19,21 @@ internal sealed class HostProber(PoolSet pools)
     /// <summary>Entries may share a host by the hundred, and one probe serves them all.</summary>
     private readonly Dictionary<EndPoint, Probe> _probes = [];
 
+    /// <summary>The databases that have had a probe since they stalled.</summary>
+    private readonly HashSet<Database> _probed = [];
+
     private readonly Reactor _reactor = pools.Reactors[0];
 
     /// <summary>dcp does not know yet whether a host of this database responds.</summary>
     internal bool IsProbing(Database database) =>
-        _probes.Values.Any(probe => !probe.IsDone && probe.Targets.Any(entry => entry.Database == database));
+        !_probed.Contains(database)
+        && _probes.Values.Any(probe => !probe.IsDone && probe.Targets.Any(entry => entry.Database == database));
 
     /// <summary>Called once a second.</summary>
     /// <param name="stalled">The databases whose clients wait while no statement finishes.</param>
     internal void Sample(IReadOnlySet<Database> stalled)
     {
+        _probed.IntersectWith(stalled);
         foreach (var (endPoint, probe) in _probes)
         {
             if (probe.IsDone && _reactor.Elapsed(probe.StartedAt, _reactor.Now) >= s_interval)
@@ -82,6 +87,7 @@ internal sealed class HostProber(PoolSet pools)
         foreach (var (database, target) in probe.Targets)
         {
             target.SetUnreachable(failure is { IsTimeout: true } ? TargetState.Silent : failure?.Info);
+            _probed.Add(database);
             if (target is { IsSilent: true, IsHealthy: false })
                 HostDrainer.Run(database);
         }
