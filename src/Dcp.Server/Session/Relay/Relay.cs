@@ -55,7 +55,9 @@ internal static class Relay
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static RelayResult? GetObstacle(ClientSession session, ServerConnection server) =>
         // During SUSPEND, a message that has begun is still sent to its end.
-        server.Connection!.IsCongested || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
+        server.Connection!.IsCongested
+        || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
+        || PinnedPause.Holds(session, server)
             ? RelayResult.Blocked
         // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
         : session.Lease.BlocksNextRequest ? RelayResult.NeedResponses
