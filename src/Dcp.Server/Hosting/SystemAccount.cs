@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Dcp.Server.Config;
 using Dcp.Server.Session;
 
 namespace Dcp.Server.Hosting;
@@ -16,6 +17,9 @@ internal static partial class SystemAccount
     /// <exception cref="IOException">The user does not exist, or the process may not change.</exception>
     internal static void SwitchTo(string user)
     {
+        // The platform has chosen the user of an unprivileged container, whatever a file for another image says.
+        if (EffectiveUser() != 0 && EnvironmentVariables.FromProcess().IsInContainer)
+            return;
         var (userId, groupId) = Find(user);
         if (EffectiveUser() == userId)
             return;
