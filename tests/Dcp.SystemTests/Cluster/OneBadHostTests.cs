@@ -58,7 +58,7 @@ public sealed class OneBadHostTests
             // Long enough for Pacemaker to notice it and to decide; whatever it decides, clients are served.
             for (var i = 0; i < 10; i++)
             {
-                await Task.Delay(500, TestContext.Current.CancellationToken);
+                await Delay.ElapseAsync(500);
                 Assert.True(await TryQueryAsync(lab) is null, $"{name}: {await TryQueryAsync(lab)}");
             }
 
@@ -109,7 +109,7 @@ public sealed class OneBadHostTests
         var waiting = TryQueryAsync(lab);
         for (var i = 0; i < 5; i++)
         {
-            await Task.Delay(1000, TestContext.Current.CancellationToken);
+            await Delay.ElapseAsync(1000);
             Assert.Equal(bad, (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1"));
         }
 
@@ -144,14 +144,6 @@ public sealed class OneBadHostTests
         return response.Output.Trim() == "42" ? null : response.Output + response.Error;
     }
 
-    private static async Task WaitUntilAsync(Func<Task<bool>> condition, string failureMessage)
-    {
-        for (var end = DateTime.UtcNow + RecoveryTimeout; DateTime.UtcNow < end; await Task.Delay(200))
-        {
-            if (await condition())
-                return;
-        }
-
-        Assert.Fail(failureMessage);
-    }
+    private static Task WaitUntilAsync(Func<Task<bool>> condition, string failureMessage) =>
+        Eventually.TrueAsync(condition, () => failureMessage, (int)RecoveryTimeout.TotalSeconds);
 }

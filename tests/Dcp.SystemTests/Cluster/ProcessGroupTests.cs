@@ -311,7 +311,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
                 catch (Exception exception)
                     when (exception is NpgsqlException or System.Net.Sockets.SocketException or IOException)
                 {
-                    await Task.Delay(100, CancellationToken.None);
+                    await Delay.PaceAsync(100);
                 }
             }
         }
@@ -368,7 +368,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             var count = await _connection.ScalarAsync(
                 $"select count(*) from pg_stat_activity where datname = any('{{{_databases}}}') and backend_type = 'client backend'"
             );
-            await Task.Delay(20, CancellationToken.None);
+            await Delay.PaceAsync(20);
             return int.Parse(count!, CultureInfo.InvariantCulture);
         }
     }

@@ -79,33 +79,20 @@ public sealed class LabScope : IAsyncDisposable
     /// <summary>
     /// Waits until a host's cluster status satisfies the condition: its members learn of a change one after the other.
     /// </summary>
-    public async Task WaitForStatusAsync(string host, Predicate<string> condition)
-    {
-        var text = "";
-        for (var end = DateTime.UtcNow + UpTimeout; DateTime.UtcNow < end; await Task.Delay(200))
-        {
-            var status = await RunDcpAsync(host, "cluster", "status");
-            text = status.Output + status.Error;
-            if (status.ExitCode is 0 or 4 && condition(status.Output))
-                return;
-        }
-
-        Assert.Fail(text);
-    }
+    public Task WaitForStatusAsync(string host, Predicate<string> condition) =>
+        Eventually.MatchAsync(
+            () => RunDcpAsync(host, "cluster", "status"),
+            status => status.ExitCode is 0 or 4 && condition(status.Output),
+            seconds: (int)UpTimeout.TotalSeconds
+        );
 
     /// <summary>Waits until the lab says that all is well.</summary>
-    public async Task WaitUntilHealthyAsync()
-    {
-        var text = "";
-        for (var end = DateTime.UtcNow + UpTimeout; DateTime.UtcNow < end; await Task.Delay(500))
-        {
-            text = (await RunAsync("status")).Output;
-            if (text.Contains("status: healthy", StringComparison.Ordinal))
-                return;
-        }
-
-        Assert.Fail(text);
-    }
+    public Task WaitUntilHealthyAsync() =>
+        Eventually.MatchAsync(
+            () => RunAsync("status"),
+            status => status.Output.Contains("status: healthy", StringComparison.Ordinal),
+            seconds: (int)UpTimeout.TotalSeconds
+        );
 
     public async ValueTask DisposeAsync()
     {

@@ -186,13 +186,12 @@ public sealed class ClusterHosts : IAsyncDisposable
         _hosts.Add(host);
         var pid = host.Pid.ToString(CultureInfo.InvariantCulture);
         var bridge = _switch.Pid.ToString(CultureInfo.InvariantCulture);
-        using CancellationTokenSource limit = new(s_timeout);
 
         // The process may not be in its namespace yet: the link would go to the machine's own.
-        while (GetNetworkNamespace(pid) == GetNetworkNamespace("self"))
-            await Task.Delay(10, limit.Token);
-        while ((await Tool.RunAsync("nsenter", ["-t", bridge, "-n", "ip", "link", "show", "br0"])).ExitCode != 0)
-            await Task.Delay(10, limit.Token);
+        await Eventually.TrueAsync(() => GetNetworkNamespace(pid) != GetNetworkNamespace("self"));
+        await Eventually.TrueAsync(async () =>
+            (await Tool.RunAsync("nsenter", ["-t", bridge, "-n", "ip", "link", "show", "br0"])).ExitCode == 0
+        );
         (
             await Tool.RunAsync(
                 "nsenter",
@@ -224,16 +223,16 @@ public sealed class ClusterHosts : IAsyncDisposable
 
     private async Task WaitForCorosyncAsync(int node)
     {
-        using CancellationTokenSource limit = new(s_timeout);
-        while ((await RunAsync(node, "corosync-cfgtool", "-s")).ExitCode != 0)
-        {
-            var output = Path.Combine(_hosts[node - 1].Directory, "corosync.out");
-            Assert.False(
-                limit.IsCancellationRequested || _hosts[node - 1].HasExited,
-                $"corosync does not start: {(File.Exists(output) ? await File.ReadAllTextAsync(output) : "")}"
-            );
-            await Task.Delay(50, CancellationToken.None);
-        }
+        var host = _hosts[node - 1];
+        var output = Path.Combine(host.Directory, "corosync.out");
+        await Eventually.TrueAsync(
+            async () => host.HasExited || (await RunAsync(node, "corosync-cfgtool", "-s")).ExitCode == 0,
+            Describe,
+            (int)s_timeout.TotalSeconds
+        );
+        Assert.False(host.HasExited, Describe());
+
+        string Describe() => $"corosync does not start: {(File.Exists(output) ? File.ReadAllText(output) : "")}";
     }
 
     private static string FormatCorosyncConfig(int count, string hostDirectory)

@@ -53,13 +53,11 @@ public sealed class ClusterPooler : IAsyncDisposable
             [.. hosts?.GetCommandPrefix(node) ?? [], .. serve]
         );
         ClusterPooler pooler = new(process, $"ha{node}");
-        using CancellationTokenSource limit = new(s_timeout);
-        while (!File.Exists(Path.Combine(directory, ".s.PGSQL.6432")))
-        {
-            Assert.False(limit.IsCancellationRequested || process.HasExited, $"{pooler._name} does not start");
-            await Task.Delay(20, CancellationToken.None);
-        }
-
+        await Eventually.TrueAsync(
+            () => process.HasExited || File.Exists(Path.Combine(directory, ".s.PGSQL.6432")),
+            seconds: (int)s_timeout.TotalSeconds
+        );
+        Assert.False(process.HasExited, $"{pooler._name} does not start");
         return pooler;
     }
 
@@ -94,29 +92,21 @@ public sealed class ClusterPooler : IAsyncDisposable
         PoolerConsole.QueryAsync(new UnixDomainSocketEndPoint($"{Directory}/.s.PGSQL.{Port}"), command);
 
     /// <summary>Waits until the console's answer satisfies the condition; a failure has the last response.</summary>
-    public async Task WaitForAsync(string command, Predicate<string> condition)
-    {
-        using CancellationTokenSource limit = new(s_timeout);
-        while (true)
-        {
-            var output = await ConsoleAsync(command);
-            if (condition(output.Output))
-                return;
-            Assert.False(limit.IsCancellationRequested, $"{_name}, {command}: {output.Output}{output.Error}\n{Log}");
-            await Task.Delay(50, CancellationToken.None);
-        }
-    }
+    public Task WaitForAsync(string command, Predicate<string> condition) =>
+        Eventually.MatchAsync(
+            () => ConsoleAsync(command),
+            result => condition(result.Output),
+            () => $"{_name}, {command}\n{Log}",
+            (int)s_timeout.TotalSeconds
+        );
 
     /// <summary>Waits until the log holds the text.</summary>
-    public async Task WaitForLogAsync(string text)
-    {
-        using CancellationTokenSource limit = new(s_timeout);
-        while (!Log.Contains(text, StringComparison.Ordinal))
-        {
-            Assert.False(limit.IsCancellationRequested, $"{_name} has not logged '{text}':\n{Log}");
-            await Task.Delay(50, CancellationToken.None);
-        }
-    }
+    public Task WaitForLogAsync(string text) =>
+        Eventually.TrueAsync(
+            () => Log.Contains(text, StringComparison.Ordinal),
+            () => $"{_name} has not logged '{text}':\n{Log}",
+            (int)s_timeout.TotalSeconds
+        );
 
     /// <summary>Kills it as a crash does.</summary>
     public async Task KillAsync()
