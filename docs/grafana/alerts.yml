@@ -117,3 +117,45 @@ groups:
         annotations:
           summary: Garbage collection pauses dcp on {{ $labels.instance }} for more than 1 % of the time
           description: "{{ $value | humanizePercentage }}. Queries should not allocate memory, so please report this as a bug."
+      - alert: DcpCertificateExpires
+        expr: dcp_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A certificate on {{ $labels.instance }} expires within 14 days
+          description: Replace {{ $labels.file }} and reload. In a cluster, run dcp cluster push.
+      - alert: DcpClusterNoQuorum
+        # Pacemaker stops dcp on a node that stays without quorum, which raises DcpDown.
+        expr: dcp_cluster_quorum == 0
+        labels: { severity: critical }
+        annotations:
+          summary: dcp on {{ $labels.instance }} has no quorum
+          description: The node gives up its VIPs. Run dcp cluster status.
+      - alert: DcpClusterVipDown
+        expr: dcp_cluster_vip_up == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: No node holds {{ $labels.vip }}
+          description: Its clients cannot connect. Run dcp cluster status.
+      - alert: DcpClusterCannotFence
+        expr: dcp_cluster_problem_count{kind="fencing"} > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Fencing is disabled or failing
+          description: A lost node's VIPs would not fail over safely. Run dcp cluster status.
+      - alert: DcpClusterConfigDiffers
+        expr: dcp_cluster_problem_count{kind="config"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A node serves an outdated, different or unusable configuration
+          description: Clients may fail after the next switchover. dcp cluster status names the file or setting.
+      - alert: DcpClusterDegraded
+        expr: dcp_cluster_problem_count{kind=~"quorum|node|other"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The cluster has lost redundancy
+          description: Another failure could cause an outage. Run dcp cluster status.

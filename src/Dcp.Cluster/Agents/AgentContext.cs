@@ -15,6 +15,12 @@ internal sealed class AgentContext(Func<string, string?> environment, TextWriter
     /// <summary>A directory that is empty after a boot.</summary>
     internal string StateDirectory => environment("HA_RSCTMP") ?? DefaultStateDirectory;
 
+    /// <summary>
+    /// Pacemaker has called the agent for the dcp that <c>dcp cluster join</c> has set up on this node.
+    /// </summary>
+    internal bool IsMemberPooler =>
+        GetString("crm_feature_set") is not null && GetString("config") == Provisioning.ClusterBundle.PoolerFile;
+
     internal string? GetString(string name) =>
         environment($"OCF_RESKEY_{name}") is { Length: > 0 } value ? value : null;
 

@@ -1,3 +1,5 @@
+using Dcp.Cluster.Distribution;
+
 namespace Dcp.Cluster.Agents;
 
 /// <summary><c>dcp ocf NAME ACTION</c>: runs dcp as Pacemaker's resource agent. The exit code is an OCF code.</summary>
@@ -20,6 +22,10 @@ internal static class AgentProgram
 
         if (context.GetString("config") is not { } path)
             return context.Fail(OcfCode.BadArguments, "missing parameter config (dcp's configuration file)");
+
+        // This comes before the file is read, because the cluster's version may replace a file that is invalid.
+        if (agent == Pooler && action is "start" or "monitor" && context.IsMemberPooler)
+            await HelperProcess.EnsureRunningAsync(isForStart: action == "start").ConfigureAwait(false);
         var file = PoolerFile.Read(path, isForStart: agent == Pooler && action == "start");
         if (file.Problem is { } problem && !WorksWithoutConfig(agent, action))
             return context.Fail(OcfCode.NotInstalled, problem);

@@ -34,12 +34,12 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     /// Reports what has changed, and everything from time to time. If that fails, dcp still works: the next call then
     /// reports everything again.
     /// </summary>
-    internal async Task ReportAsync(PoolerFile file, bool force)
+    internal async Task ReportAsync(PoolerFile file, bool force, NodeReport? served = null)
     {
         force |= record.LastReport is null || record.ReportAge(clock) >= s_resendInterval;
         try
         {
-            await ReportChangesAsync(file, force).ConfigureAwait(false);
+            await ReportChangesAsync(file, force, served).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
@@ -47,7 +47,7 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
         }
     }
 
-    private async Task ReportChangesAsync(PoolerFile file, bool force)
+    private async Task ReportChangesAsync(PoolerFile file, bool force, NodeReport? served)
     {
         if (file.Config is { } config)
         {
@@ -60,13 +60,16 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
             if (force)
                 await SetAsync(ResourceNames.DatabaseAttribute, value, Delay).ConfigureAwait(false);
         }
-        var port = (record.IsIncomplete ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
+        var isUnfit = record.IsIncomplete || served is { HasNoUsers: true } or { IsBehind: true };
+        var port = (isUnfit ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
         var files = file.ComputeDigest() ?? Unusable;
-        if (!force && record.LastReport == $"{port} {files}")
+        if (!force && record.LastReport == $"{port} {files} {served}")
             return;
         await SetAsync(ResourceNames.PortAttribute, port, Delay).ConfigureAwait(false);
         await SetAsync(ResourceNames.FilesAttribute, files, "0").ConfigureAwait(false);
-        record.LastReport = $"{port} {files}";
+        if (served is not null)
+            await SetAsync(ResourceNames.ServedAttribute, served.ToString(), "0").ConfigureAwait(false);
+        record.LastReport = $"{port} {files} {served}";
     }
 
     /// <exception cref="ClusterException">Pacemaker has not accepted the value.</exception>

@@ -1,6 +1,6 @@
-using System.Globalization;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Agents;
@@ -12,6 +12,8 @@ namespace Dcp.Cluster.Agents;
 /// <param name="file">The configuration. If it is invalid, a running dcp is still monitored and stopped.</param>
 internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimeProvider clock)
 {
+    private const string NoSocket = "its socket is not in the state file or the configuration";
+
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(1);
 
     // A busy host answers late. If that counted as a failure, dcp would be restarted, and every client disconnected.
@@ -48,27 +50,14 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
             return OcfCode.Success;
         await StopAsync().ConfigureAwait(false);
         var config = file.Config!;
-        List<string> command =
-        [
-            "sh",
-            "-c",
-            "setsid \"$@\" </dev/null >/dev/null 2>&1 & echo $!",
-            "dcp",
-            .. SelfCommand.Arguments,
-            "supervise",
-            file.Path,
-        ];
-        var pid = int.Parse(
-            await ExternalTool.GetOutputAsync(command).ConfigureAwait(false),
-            CultureInfo.InvariantCulture
-        );
+        var pid = await LaunchAsync(config).ConfigureAwait(false);
         SaveRecord(pid, config);
         for (var startedAt = clock.GetTimestamp(); clock.GetElapsedTime(startedAt) < s_startTimeout; )
         {
-            if (await RunCommandAsync("SHOW VERSION", s_responseTimeout).ConfigureAwait(false) is null)
+            if (await AskAsync(s_responseTimeout).ConfigureAwait(false) is (var served, null))
             {
                 _record.IsIncomplete = file.Fault is not null;
-                await _reporter.ReportAsync(file, force: true).ConfigureAwait(false);
+                await ReportAsync(pid, served, force: true).ConfigureAwait(false);
                 return OcfCode.Success;
             }
 
@@ -79,6 +68,24 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         }
 
         return context.Fail(OcfCode.GenericError, "timed out waiting for dcp to start");
+    }
+
+    /// <summary>Starts the supervisor, as dcp.service if dcp has an account that can work in it.</summary>
+    private async Task<int> LaunchAsync(DcpConfig config)
+    {
+        if (context.IsMemberPooler)
+        {
+            if (PoolerAccount.ReadCurrent() is { } account && account == PoolerAccount.Choose(config))
+            {
+                await account.PrepareStartAsync(config).ConfigureAwait(false);
+                if (ServiceUnit.IsInstalled && ServiceUnit.FindObstacle(config) is null)
+                    return await ServiceUnit.StartAsync(config, file.Path, account).ConfigureAwait(false);
+            }
+
+            await ServiceUnit.StopAsync().ConfigureAwait(false);
+        }
+
+        return await SelfCommand.StartDetachedAsync("supervise", file.Path).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -127,29 +134,40 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     {
         if (FindSupervisor() is not { } pid)
             return OcfCode.NotRunning;
-        var problem = await FindProblemAsync(pid, quick ? s_responseTimeout : s_monitorTimeout).ConfigureAwait(false);
+        var (served, problem) = await AskUnlessFrozenAsync(pid, quick ? s_responseTimeout : s_monitorTimeout)
+            .ConfigureAwait(false);
         _record.IsUnresponsive = problem is not null;
         if (problem is not null)
             return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");
         // The record could not be written, or was removed. dcp has answered where this configuration says.
-        if (_record.ProcessId is null && file.Config is { } config)
+        if (_record.ProcessId != pid && file.Config is { } config)
             SaveRecord(pid, config);
         if (quick)
             return OcfCode.Success;
         await ReloadWhenRepairedAsync().ConfigureAwait(false);
-        await _reporter.ReportAsync(file, force: false).ConfigureAwait(false);
+        await ReportAsync(pid, served, force: false).ConfigureAwait(false);
         return OcfCode.Success;
     }
 
-    /// <summary>Null if dcp answers. A frozen one is not waited for.</summary>
-    private async Task<string?> FindProblemAsync(int pid, TimeSpan timeout)
+    private async Task ReportAsync(int pid, ServedConfig? served, bool force)
     {
-        var result = RunCommandAsync("SHOW VERSION", timeout);
+        var report = context.IsMemberPooler ? MemberReport.Create(file, served, pid) : null;
+        await _reporter.ReportAsync(file, force, report).ConfigureAwait(false);
+    }
+
+    private Task<(ServedConfig? Served, string? Problem)> AskAsync(TimeSpan timeout) =>
+        PoolerEndPoint.FindLocal(context, file.Config)?.MonitorAsync(timeout)
+        ?? Task.FromResult<(ServedConfig?, string?)>((null, NoSocket));
+
+    /// <summary>A frozen dcp is not waited for.</summary>
+    private async Task<(ServedConfig? Served, string? Problem)> AskUnlessFrozenAsync(int pid, TimeSpan timeout)
+    {
+        var result = AskAsync(timeout);
         for (HangDetector hangDetector = new(); !result.IsCompleted; )
         {
             await Task.WhenAny(result, Task.Delay(HangDetector.Interval, clock)).ConfigureAwait(false);
             if (!result.IsCompleted && hangDetector.AddSample(ProcessGroup.ThreadStates(pid)))
-                return "the process is frozen";
+                return (null, "the process is frozen");
         }
 
         return await result.ConfigureAwait(false);
@@ -162,7 +180,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     private Task<string?> RunCommandAsync(string command, TimeSpan timeout) =>
         PoolerEndPoint.FindLocal(context, file.Config)?.RunCommandAsync(command, timeout)
-        ?? Task.FromResult<string?>("its socket is not in the state file or the configuration");
+        ?? Task.FromResult<string?>(NoSocket);
 
     /// <summary>
     /// Reloads the configuration when missing files are available again, so that no one has to send RELOAD.
@@ -187,12 +205,13 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         _record.Port = file.Port;
     }
 
-    /// <summary>The process in the record. If that could not be written, the one with the right command line.</summary>
+    /// <summary>
+    /// The process in the record, or else the one with the right command line. The record may not have been written, or
+    /// someone may have restarted dcp.service.
+    /// </summary>
     private int? FindSupervisor() =>
-        _record.ProcessId is { } pid
-            ? IsSupervisor(pid)
-                ? pid
-                : null
+        _record.ProcessId is { } pid && IsSupervisor(pid)
+            ? pid
             : ProcessGroup.Leaders().Cast<int?>().FirstOrDefault(leader => IsSupervisor(leader!.Value));
 
     /// <summary>Checks that the process id does not belong to another process by now.</summary>

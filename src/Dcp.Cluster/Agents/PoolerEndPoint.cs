@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Dcp.Client;
 using Dcp.Server.Config;
+using Dcp.Server.Session;
 
 namespace Dcp.Cluster.Agents;
 
@@ -31,7 +32,38 @@ internal sealed class PoolerEndPoint(string socket)
 
     /// <summary>Null if dcp has answered; otherwise the reason.</summary>
     /// <param name="ignoreNotRunning">Null also if dcp is not running.</param>
-    internal async Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false)
+    internal Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false) =>
+        RunAsync("dcp", (client, cancellation) => client.QueryAsync(command, cancellation), timeout, ignoreNotRunning);
+
+    /// <summary>Checks that dcp answers, and asks what it serves. A dcp of an earlier version does not tell.</summary>
+    internal async Task<(ServedConfig? Served, string? Problem)> MonitorAsync(TimeSpan timeout)
+    {
+        ServedConfig? served = null;
+        var problem = await RunAsync(ClusterMonitorLogin.ApplicationName, AskAsync, timeout, false)
+            .ConfigureAwait(false);
+        return (served, problem);
+
+        async Task AskAsync(SimpleQueryClient client, CancellationToken cancellation)
+        {
+            try
+            {
+                served = ServedConfig.From(
+                    (await client.QueryAsync(ServedConfig.Query, cancellation).ConfigureAwait(false)).Rows
+                );
+            }
+            catch (ServerErrorException)
+            {
+                // An error is an answer too.
+            }
+        }
+    }
+
+    private async Task<string?> RunAsync(
+        string application,
+        Func<SimpleQueryClient, CancellationToken, Task> action,
+        TimeSpan timeout,
+        bool ignoreNotRunning
+    )
     {
         using CancellationTokenSource timer = new(timeout);
         try
@@ -41,10 +73,10 @@ internal sealed class PoolerEndPoint(string socket)
                 DcpConfig.ConsoleDatabase,
                 DcpConfig.ConsoleDatabase,
                 null,
-                "dcp"
+                application
             );
             using var client = await SimpleQueryClient.ConnectAsync(settings, timer.Token).ConfigureAwait(false);
-            await client.QueryAsync(command, timer.Token).ConfigureAwait(false);
+            await action(client, timer.Token).ConfigureAwait(false);
             return null;
         }
         catch (SocketException) when (ignoreNotRunning)

@@ -22,6 +22,8 @@ internal sealed record PoolerFile
     /// <summary>The part that would be missing if dcp started with the file, for example its users.</summary>
     internal string? Fault { get; init; }
 
+    internal bool HasNoUsers => Config is { HasNoUsers: true, Frontends.Count: 0 };
+
     /// <summary>The port for clients of floating addresses; 0 if dcp would only listen on a Unix socket.</summary>
     internal int Port =>
         Config is { } config && config.Pooler.ListenAddr.Names.Any(IsReachable) ? config.Pooler.ListenPort : 0;

@@ -1,5 +1,3 @@
-using Dcp.Cluster.Agents;
-
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>
@@ -8,7 +6,6 @@ namespace Dcp.Cluster.Pacemaker;
 /// </summary>
 internal sealed class ClusterDiagnosis
 {
-    private const string CheckCommand = $"dcp check {Provisioning.ClusterBundle.PoolerFile}";
     private readonly ClusterView _view;
     private readonly QuorumView? _quorum;
     private readonly bool _hasWatchdog;
@@ -25,16 +22,32 @@ internal sealed class ClusterDiagnosis
 
     /// <param name="quorum">Corosync's state on this host; null if it does not answer.</param>
     /// <param name="hasWatchdog">Hosts reset themselves when they have lost contact to the others.</param>
+    /// <param name="isNew">This node has never run dcp in this cluster.</param>
     internal static IReadOnlyList<ClusterFinding> Analyze(
         ClusterView view,
         QuorumView? quorum,
-        bool hasWatchdog = false
+        bool hasWatchdog = false,
+        bool isNew = false
     )
     {
         ClusterDiagnosis diagnosis = new(view, quorum, hasWatchdog);
         if (view.Coordinator is null && view.Quorum)
         {
-            diagnosis.Add("Pacemaker is starting, or has not elected a coordinator", "dcp cluster status");
+            diagnosis.Add(
+                ClusterFinding.Quorum,
+                "Pacemaker is starting, or has not elected a coordinator",
+                "dcp cluster status"
+            );
+            return diagnosis._findings;
+        }
+
+        if (isNew && !view.Quorum)
+        {
+            diagnosis.Add(
+                ClusterFinding.Quorum,
+                "no quorum yet: this node is new, and waits for the others",
+                "on each other node: dcp cluster join BUNDLE; if they have joined: corosync-cfgtool -s"
+            );
             return diagnosis._findings;
         }
 
@@ -45,13 +58,14 @@ internal sealed class ClusterDiagnosis
         diagnosis.CheckAddresses();
         diagnosis.CheckPoolers();
         diagnosis.CheckFencing();
-        diagnosis.CheckDifferences();
+        diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view));
         diagnosis.CheckOtherResources();
         diagnosis.CheckSettings();
         return diagnosis._findings;
     }
 
-    private void Add(string text, string command) => _findings.Add(new ClusterFinding(text, command));
+    private void Add(string kind, string text, string command) =>
+        _findings.Add(new ClusterFinding(text, command, kind));
 
     private void CheckQuorum()
     {
@@ -59,6 +73,7 @@ internal sealed class ClusterDiagnosis
         {
             if (_quorum is { LacksDevice: true })
                 Add(
+                    ClusterFinding.Quorum,
                     "the quorum device is not responding: one more node failure will stop all service",
                     "find its host with corosync-qdevice-tool -s, then on that host: systemctl start corosync-qnetd"
                 );
@@ -67,6 +82,7 @@ internal sealed class ClusterDiagnosis
 
         if (_quorum is { WaitsForAll: true })
             Add(
+                ClusterFinding.Quorum,
                 "no quorum, so no resources are running: this node has not seen all other nodes since it "
                     + "started (wait_for_all), and they may be serving clients",
                 "start the other nodes, or only if you are sure that they are powered off: corosync-cmapctl -s "
@@ -74,6 +90,7 @@ internal sealed class ClusterDiagnosis
             );
         else
             Add(
+                ClusterFinding.Quorum,
                 _quorum is { } votes
                     ? $"no quorum, so no resources are running: {votes.Votes} of {votes.Expected} "
                         + $"{(votes.HasDevice ? "votes" : "nodes")} present, {votes.Needed} needed"
@@ -86,34 +103,48 @@ internal sealed class ClusterDiagnosis
     {
         foreach (var node in _view.Nodes.Where(node => !node.Online || node.Unclean))
         {
-            if (node.Unclean && _view.Fencing)
+            // Confirming a node as off is dangerous. It achieves nothing without quorum, or while fencing may succeed.
+            if (node.Unclean && _view is { Fencing: true, Quorum: true })
                 Add(
+                    ClusterFinding.Fencing,
                     $"{node.Name} is unclean (lost but not fenced): its VIPs cannot fail over",
-                    $"make sure that it is powered off, then: stonith_admin --confirm {node.Name}"
+                    _view.LastFencingFailed(node.Name)
+                        ? $"make sure that it is powered off, then: stonith_admin --confirm {node.Name}"
+                        : "wait for fencing, then: dcp cluster status"
                 );
             else
-                Add($"{node.Name} is offline", $"on {node.Name}: systemctl start corosync pacemaker");
+                Add(
+                    ClusterFinding.Node,
+                    $"{node.Name} is offline",
+                    $"on {node.Name}: systemctl start corosync pacemaker, or if it is not a member: dcp cluster join BUNDLE"
+                );
         }
 
         foreach (var node in _view.Nodes.Where(node => node is { Online: true, IsStarting: true, Unclean: false }))
-            Add($"{node.Name} is starting", "dcp cluster status");
+            Add(ClusterFinding.Node, $"{node.Name} is starting", "dcp cluster status");
         foreach (var node in Online.Where(node => node.IsStandby))
-            Add($"{node.Name} is in standby and runs no resources", $"crm_standby --node {node.Name} --delete");
+            Add(
+                ClusterFinding.Node,
+                $"{node.Name} is in standby and runs no resources",
+                $"crm_standby --node {node.Name} --delete"
+            );
     }
 
     private void CheckAddresses()
     {
         if (_view.Resources.Count == 0)
-            Add("the cluster has no resources", "dcp cluster apply BUNDLE");
+            Add(ClusterFinding.Vip, "the cluster has no resources", "dcp cluster apply BUNDLE");
         foreach (var vip in _view.Resources.Where(found => found is { IsVip: true, Active: false }))
         {
             if (vip.IsDisabled)
                 Add(
+                    ClusterFinding.Vip,
                     $"{vip.Name} is disabled, so no node runs it",
                     $"crm_resource --resource {vip.Name} --meta --set-parameter target-role --parameter-value Started"
                 );
             else if (_view.Quorum)
                 Add(
+                    ClusterFinding.Vip,
                     $"{vip.Name} is stopped{DescribeFailure(vip.Name, null)}",
                     $"crm_resource --cleanup --resource {vip.Name}"
                 );
@@ -124,16 +155,16 @@ internal sealed class ClusterDiagnosis
     {
         foreach (var node in Online.Where(node => !node.IsStandby))
         {
-            var isRunning = _view.Resources.Any(found =>
-                found is { Active: true, Failed: false } && found.IsPooler && found.Node == node.Name
-            );
+            var isRunning = _view.RunsPooler(node.Name);
             if (!isRunning && _view.Resources.Any(found => found.IsPooler) && _view.Quorum)
                 Add(
+                    ClusterFinding.Node,
                     $"dcp is not running on {node.Name}{DescribeFailure(ResourceNames.Pooler, node.Name)}",
-                    $"on {node.Name}: {CheckCommand}; then crm_resource --cleanup --resource {ResourceNames.Pooler} --node {node.Name}"
+                    $"on {node.Name}: {ConfigDiagnosis.CheckCommand}; then crm_resource --cleanup --resource {ResourceNames.Pooler} --node {node.Name}"
                 );
             else if (isRunning && node.ReachesDatabase == false)
                 Add(
+                    ClusterFinding.Node,
                     $"{node.Name} cannot reach any database",
                     $"on {node.Name}: dcp admin --config {Provisioning.ClusterBundle.PoolerFile} SHOW TARGETS"
                 );
@@ -145,9 +176,10 @@ internal sealed class ClusterDiagnosis
         if (!_view.Fencing)
         {
             Add(
+                ClusterFinding.Fencing,
                 "fencing is disabled: an isolated node can keep its VIPs, so two nodes may hold the same "
                     + "address and clients may write through both",
-                "add a fence device for each node to [cluster], then: dcp cluster init, dcp cluster apply"
+                "add a fence device for each node to [cluster], then: dcp cluster push"
             );
             return;
         }
@@ -168,11 +200,13 @@ internal sealed class ClusterDiagnosis
                 && _view.Quorum
             )
                 Add(
+                    ClusterFinding.Fencing,
                     $"{node.Name} cannot be fenced, so its VIPs would not fail over{DescribeFailure(device, null)}",
                     $"repair {device}, then: crm_resource --cleanup --resource {device}"
                 );
             else if (_view.LastFencingFailed(node.Name))
                 Add(
+                    ClusterFinding.Fencing,
                     $"the last attempt to fence {node.Name} failed",
                     $"repair {device}, then test it: stonith_admin --reboot {node.Name}; to clear the history: "
                         + $"stonith_admin --cleanup --history {node.Name}"
@@ -180,36 +214,12 @@ internal sealed class ClusterDiagnosis
         }
     }
 
-    private void CheckDifferences()
-    {
-        foreach (var node in Online.Where(node => node.ConfigDigest == HostReporter.Unusable))
-            Add(
-                $"dcp's configuration on {node.Name} is invalid: dcp keeps running, but would fail to restart",
-                $"on {node.Name}: {CheckCommand}"
-            );
-        foreach (var node in Online.Where(node => node.Port == "0"))
-            Add($"dcp on {node.Name} is not ready to serve clients", $"on {node.Name}: {CheckCommand}");
-        Compare("dcp listens on different ports", node => node.Port is "0" ? null : node.Port);
-        Compare("dcp's configuration files differ", node =>
-            node.ConfigDigest is HostReporter.Unusable ? null : node.ConfigDigest
-        );
-    }
-
-    private void Compare(string subject, Func<NodeView, string?> value)
-    {
-        var reporting = Online.Where(node => value(node) is not null).ToList();
-        if (reporting.Select(value).Distinct().Count() > 1)
-            Add(
-                $"{subject}: {string.Join(", ", reporting.Select(node => $"{node.Name} {value(node)}"))}",
-                "on the misconfigured node: dcp cluster join BUNDLE"
-            );
-    }
-
     /// <summary>Reports problems of resources that an administrator has added.</summary>
     private void CheckOtherResources()
     {
         foreach (var failed in _view.Resources.Where(found => found is { Failed: true, IsManagedByDcp: false }))
             Add(
+                ClusterFinding.Other,
                 $"{failed.Name} has failed{DescribeFailure(failed.Name, null)}",
                 $"crm_resource --cleanup --resource {failed.Name}"
             );
@@ -218,7 +228,11 @@ internal sealed class ClusterDiagnosis
     private void CheckSettings()
     {
         if (_view.Maintenance)
-            Add("maintenance mode: resources are not monitored, moved or restarted", "dcp cluster maintenance off");
+            Add(
+                ClusterFinding.Other,
+                "maintenance mode: resources are not monitored, moved or restarted",
+                "dcp cluster maintenance off"
+            );
     }
 
     private string DescribeFailure(string resource, string? node) =>

@@ -34,6 +34,13 @@ internal sealed record ClusterView
     internal string? FindHost(string resource) =>
         Resources.FirstOrDefault(found => found.Name == resource && found is { Active: true, IsSettled: true })?.Node;
 
+    internal bool RunsPooler(string node) =>
+        Resources.Any(found => found is { IsPooler: true, Active: true, Failed: false } && found.Node == node);
+
+    /// <summary>The node could take a VIP, and its clients could log in.</summary>
+    internal bool CanServe(string node) =>
+        RunsPooler(node) && Nodes.Any(found => found.Name == node && found is { IsStandby: false, Port: not "0" });
+
     internal IReadOnlyList<string> GetAddresses(string node) =>
         [
             .. from found in Resources
@@ -46,6 +53,11 @@ internal sealed record ClusterView
     {
         if (!File.Exists(Program))
             return null;
+        if (
+            !Environment.IsPrivilegedProcess
+            && await StatusSnapshot.ReadNextAsync(cancellation).ConfigureAwait(false) is { } snapshot
+        )
+            return Parse(snapshot.Status);
         try
         {
             return Parse(
@@ -111,6 +123,7 @@ internal sealed record ClusterView
         {
             Port = Value(ResourceNames.PortAttribute),
             ConfigDigest = Value(ResourceNames.FilesAttribute),
+            Report = Value(ResourceNames.ServedAttribute) is { } report ? NodeReport.Parse(report) : null,
             IsStarting = GetFlag(node, "pending"),
             IsStandby = GetFlag(node, "standby"),
         };

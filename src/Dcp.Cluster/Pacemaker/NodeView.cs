@@ -20,6 +20,9 @@ internal sealed record NodeView(string Name, bool Online, bool Unclean, string? 
     /// <summary>A digest that is equal on hosts whose dcp has the same files.</summary>
     internal string? ConfigDigest { get; init; }
 
+    /// <summary>Null if its agent is too old to report this.</summary>
+    internal NodeReport? Report { get; init; }
+
     /// <summary>The host is in the cluster, but not accepted by Pacemaker yet.</summary>
     internal bool IsStarting { get; init; }
 

@@ -18,6 +18,21 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
     public async Task<ClusterManagerState?> QueryAsync(CancellationToken cancellation) =>
         await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : null;
 
+    public ClusterHealth? ReadHealth() => StatusSnapshot.ReadRecent() is { } snapshot ? Summarize(snapshot) : null;
+
+    internal static ClusterHealth Summarize(StatusSnapshot snapshot)
+    {
+        var view = ClusterView.Parse(snapshot.Status);
+        return new ClusterHealth(
+            ClusterFinding.Kinds.ToDictionary(
+                kind => kind,
+                kind => snapshot.Findings.Count(found => found.Kind == kind)
+            ),
+            view.Resources.Where(found => found.IsVip)
+                .ToDictionary(found => found.Name, found => view.FindHost(found.Name))
+        );
+    }
+
     internal ClusterManagerState From(ClusterView view) =>
         new(
             view.Coordinator,

@@ -21,6 +21,9 @@ internal static partial class ResourceNames
     /// <summary>Node attribute: a digest of dcp's files, to compare hosts by.</summary>
     internal const string FilesAttribute = "dcp-files";
 
+    /// <summary>Node attribute: the node's <see cref="NodeReport"/>.</summary>
+    internal const string ServedAttribute = "dcp-served";
+
     internal static string Vip(int index) => $"vip{index + 1}";
 
     internal static string Fence(string node) => $"fence-{node}";

@@ -14,6 +14,10 @@ internal static class ProcessGroup
     /// <summary>The process itself is still running, even if it has not started its group yet.</summary>
     internal static bool HasLeader(int group) => ReadStatFields($"/proc/{group}") is [not ("Z" or "X"), ..];
 
+    /// <summary>The process's real user is root.</summary>
+    internal static bool IsRoot(int process) =>
+        File.ReadLines($"/proc/{process}/status").Any(line => line.StartsWith("Uid:\t0\t", StringComparison.Ordinal));
+
     /// <summary>The state of every thread of the group, one letter each (proc_pid_stat(5)).</summary>
     internal static string ThreadStates(int group) => string.Concat(Members(group).SelectMany(Threads));
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Dcp.Server.Hosting;
 
@@ -16,6 +17,17 @@ internal static class SelfCommand
     /// </summary>
     internal static IReadOnlyList<string> ArgumentsAsInvoked { get; } =
         Arguments is [var program] ? [ProgramName.GetInvokedPath(program)] : Arguments;
+
+    /// <summary>Starts this program in a session of its own, which outlives this process.</summary>
+    /// <returns>Its process id.</returns>
+    internal static async Task<int> StartDetachedAsync(params string[] words)
+    {
+        const string Script = "setsid \"$@\" </dev/null >/dev/null 2>&1 & echo $!";
+        var pid = await ExternalTool
+            .GetOutputAsync(["sh", "-c", Script, "dcp", .. Arguments, .. words])
+            .ConfigureAwait(false);
+        return int.Parse(pid, CultureInfo.InvariantCulture);
+    }
 
     /// <summary>A shell script that runs this program with these words and the script's own arguments.</summary>
     internal static string CreateExecScript(params string[] words) => Write("exec ", words);

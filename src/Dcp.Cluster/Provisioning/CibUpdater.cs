@@ -11,6 +11,8 @@ namespace Dcp.Cluster.Provisioning;
 /// </summary>
 internal static class CibUpdater
 {
+    /// <summary>The creation time of the last bundle that changed Pacemaker's configuration.</summary>
+    private const string AppliedProperty = "dcp-applied";
     private const string RemovedDevice = "removed fence-";
 
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(30);
@@ -29,7 +31,7 @@ internal static class CibUpdater
                 {
                     if ((await MemberChange.ReadResourcesAsync().ConfigureAwait(false)).HasElements)
                         return true;
-                    await ApplyAsync(bundle).ConfigureAwait(false);
+                    await ApplyAsync(bundle, force: true).ConfigureAwait(false);
                     return isInitialized = true;
                 },
                 s_responseTimeout,
@@ -42,13 +44,21 @@ internal static class CibUpdater
     /// <summary>Returns descriptions of the added, changed and removed elements.</summary>
     /// <exception cref="ClusterException">Pacemaker does not answer here, or refuses the change. Nothing was
     /// changed.</exception>
-    internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle)
+    internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle, bool force)
     {
         await Watchdog.CheckAsync(bundle, isRunning: true).ConfigureAwait(false);
         var configuration = XElement.Parse(
             await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
         );
         var changed = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
+        var appliedAt = ClusterProperty.Find(configuration, AppliedProperty);
+        var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");
+        var isOlder = string.CompareOrdinal(createdAt, appliedAt) < 0;
+        if (changed.Count > 0 && isOlder && !force)
+            throw new ClusterInputException(
+                $"the cluster has changed since this bundle was made, and it would undo that ({string.Join(", ", changed)}). "
+                    + "Run 'dcp cluster init' for a current one, or use --force"
+            );
         await MemberChange
             .RequireOffAsync(
                 changed
@@ -56,17 +66,17 @@ internal static class CibUpdater
                     .Select(line => line[RemovedDevice.Length..])
             )
             .ConfigureAwait(false);
-        if (changed.Count > 0)
-            await ExternalTool
-                .GetOutputAsync([
-                    "cibadmin",
-                    "--replace",
-                    "--scope",
-                    "configuration",
-                    "--xml-text",
-                    configuration.ToString(SaveOptions.DisableFormatting),
-                ])
-                .ConfigureAwait(false);
+        if (changed.Count == 0)
+            return changed;
+        var xml = configuration.ToString(SaveOptions.DisableFormatting);
+        var result = await ExternalTool
+            .RunAsync(["cibadmin", "--replace", "--scope", "configuration", "--xml-text", xml], s_responseTimeout)
+            .ConfigureAwait(false);
+
+        // The message leaves out the command, which has the fence devices' passwords.
+        if (!result.Ok)
+            throw new ClusterException($"cibadmin --replace: {result.ErrorMessage}");
+        await ClusterProperty.TryReplaceAsync(AppliedProperty, appliedAt, createdAt).ConfigureAwait(false);
         return changed;
     }
 

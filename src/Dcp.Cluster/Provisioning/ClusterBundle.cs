@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
 using Dcp.Cluster.Config;
-using Dcp.Server.Config.Ini;
+using Dcp.Cluster.Distribution;
 
 namespace Dcp.Cluster.Provisioning;
 
@@ -22,10 +22,15 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
     private const string PoolerName = "dcp.ini";
     private const string NodesName = "nodes";
     private const string DigestName = "sha256";
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const string ExtrasPrefix = "files/";
+    private const string ExtrasDigestName = "files.sha256";
 
-    /// <summary>The largest part is dcp's configuration.</summary>
-    private const int MaxEntrySize = TextFile.MaxConfigSize;
+    /// <summary>
+    /// The users, rules and certificates. They have a digest of their own, because 0.1.0 ignores them.
+    /// </summary>
+    internal ConfigSet Extras { get; init; } = ConfigSet.Empty;
+
+    internal DateTimeOffset CreatedAt { get; init; } = TimeProvider.System.GetUtcNow();
 
     /// <param name="key">The key of an earlier bundle of the same cluster; null for a new one.</param>
     internal static ClusterBundle Create(ClusterConfig config, string poolerConfig, byte[]? key) =>
@@ -71,34 +76,46 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         using MemoryStream file = new();
         using (TarWriter writer = new(file, leaveOpen: true))
         {
-            foreach (var (name, content) in Files().Append((DigestName, Encoding.ASCII.GetBytes(ComputeDigest()))))
+            foreach (
+                var (name, content) in Files()
+                    .Append((DigestName, Encoding.ASCII.GetBytes(ComputeDigest())))
+                    .Concat(ExtraFiles())
+            )
             {
                 using MemoryStream data = new(content);
                 writer.WriteEntry(
-                    new PaxTarEntry(TarEntryType.RegularFile, name) { DataStream = data, Mode = OwnerOnly }
+                    new PaxTarEntry(TarEntryType.RegularFile, name)
+                    {
+                        DataStream = data,
+                        Mode = ClusterFiles.OwnerOnly,
+                        ModificationTime = CreatedAt,
+                    }
                 );
             }
         }
 
-        ClusterFiles.WriteAtomically(path, file.ToArray(), OwnerOnly);
+        ClusterFiles.WriteAtomically(path, file.ToArray(), ClusterFiles.OwnerOnly);
     }
 
-    /// <exception cref="ClusterInputException">The file is not a bundle.</exception>
-    internal static ClusterBundle Read(string path)
+    private static (Dictionary<string, byte[]> Files, DateTimeOffset CreatedAt) ReadArchive(string path)
     {
         Dictionary<string, byte[]> files = [];
+        DateTimeOffset createdAt = default;
         try
         {
             using var file = File.OpenRead(path);
             using TarReader reader = new(file);
             while (reader.GetNextEntry() is { } entry)
             {
-                if (entry.DataStream is not { } data || entry.Length > MaxEntrySize)
+                if (entry.DataStream is not { } data || entry.Length > ConfigSet.MaxSize)
                     continue;
                 using MemoryStream content = new();
                 data.CopyTo(content);
                 files[entry.Name] = content.ToArray();
+                createdAt = entry.ModificationTime;
             }
+
+            return (files, createdAt);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -115,7 +132,12 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
         {
             throw new ClusterInputException($"cannot read bundle {path}: {e.Message}", e);
         }
+    }
 
+    /// <exception cref="ClusterInputException">The file is not a bundle.</exception>
+    internal static ClusterBundle Read(string path)
+    {
+        var (files, createdAt) = ReadArchive(path);
         string[] missing =
         [
             .. new[] { ConfName, KeyName, CibName, PoolerName, NodesName, DigestName }.Where(name =>
@@ -130,8 +152,17 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
             throw new ClusterInputException(
                 $"{path}: its authkey has {files[KeyName].Length} bytes instead of {Corosync.AuthKey.Length}"
             );
-        ClusterBundle bundle = new(Text(ConfName), files[KeyName], Text(CibName), Text(PoolerName), Text(NodesName));
-        return bundle.ComputeDigest() == Text(DigestName)
+        ClusterBundle bundle = new(Text(ConfName), files[KeyName], Text(CibName), Text(PoolerName), Text(NodesName))
+        {
+            CreatedAt = createdAt,
+            Extras = new ConfigSet(
+                files
+                    .Where(file => file.Key.StartsWith(ExtrasPrefix, StringComparison.Ordinal))
+                    .ToDictionary(file => file.Key[ExtrasPrefix.Length..], file => file.Value)
+            ),
+        };
+        var extrasDigest = files.ContainsKey(ExtrasDigestName) ? Text(ExtrasDigestName) : ConfigSet.Empty.Digest;
+        return bundle.ComputeDigest() == Text(DigestName) && bundle.Extras.Digest == extrasDigest
             ? bundle
             : throw new ClusterInputException(
                 $"{path} is damaged or was edited: its checksum does not match. "
@@ -148,6 +179,13 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
                 .Zip(other.Files())
                 .Where(pair => !pair.First.Content.AsSpan().SequenceEqual(pair.Second.Content))
                 .Select(pair => pair.First.Name),
+            .. Extras
+                .HashFiles()
+                .Concat(other.Extras.HashFiles())
+                .GroupBy(file => file)
+                .Where(same => same.Count() == 1)
+                .Select(same => same.Key.Key)
+                .Distinct(),
         ];
 
     /// <summary>
@@ -165,6 +203,13 @@ internal sealed record ClusterBundle(string CorosyncConf, byte[] AuthKey, string
 
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
+
+    private IEnumerable<(string Name, byte[] Content)> ExtraFiles() =>
+        Extras.Files.Count == 0
+            ? []
+            : Extras
+                .Files.Select(file => (ExtrasPrefix + file.Key, file.Value))
+                .Prepend((ExtrasDigestName, Encoding.ASCII.GetBytes(Extras.Digest)));
 
     private IEnumerable<(string Name, byte[] Content)> Files()
     {

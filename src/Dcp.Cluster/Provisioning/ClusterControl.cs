@@ -1,4 +1,5 @@
 using System.Text;
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 
@@ -10,10 +11,29 @@ internal static class ClusterControl
     /// <summary>CRM_EX_DISCONNECT of Pacemaker's tools.</summary>
     private const int NotConnected = 102;
 
+    /// <summary>A temporary constraint expires by itself if the command that would remove it is killed.</summary>
+    internal const string ConstraintLifetime = "--lifetime=PT5M";
+
     private static readonly TimeSpan s_moveTimeout = TimeSpan.FromSeconds(60);
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
-    internal static async Task<ClusterView> GetViewAsync()
+    internal static async Task<ClusterView> GetViewAsync() =>
+        ClusterView.Parse(await ReadStatusAsync().ConfigureAwait(false));
+
+    internal static async Task<string> GetNodeNameAsync() =>
+        (await ExternalTool.GetOutputAsync(["crm_node", "--name"]).ConfigureAwait(false)).Trim();
+
+    /// <summary>The cluster's problems as this node sees them, the worst first.</summary>
+    internal static async Task<IReadOnlyList<ClusterFinding>> DiagnoseAsync(ClusterView view) =>
+        ClusterDiagnosis.Analyze(
+            view,
+            await QuorumView.ReadAsync().ConfigureAwait(false),
+            view.Fencing && await Watchdog.IsRunningAsync().ConfigureAwait(false),
+            ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 }
+        );
+
+    /// <inheritdoc cref="GetViewAsync"/>
+    internal static async Task<string> ReadStatusAsync()
     {
         string[] command = ["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"];
         if (!ExternalTool.IsInstalled(command[0]))
@@ -23,7 +43,7 @@ internal static class ClusterControl
             );
         var result = await ExternalTool.RunAsync(command, ExternalTool.DefaultTimeout).ConfigureAwait(false);
         if (result.Ok)
-            return ClusterView.Parse(result.Output);
+            return result.Output;
         throw new ClusterException(
             result.ExitCode == NotConnected
             || result.ErrorMessage.Contains("Connection refused", StringComparison.Ordinal)
@@ -38,7 +58,7 @@ internal static class ClusterControl
     {
         StringBuilder text = new();
         foreach (var finding in findings)
-            text.Append($"PROBLEM: {finding.Text} | {finding.Command}\n");
+            text.Append($"{finding}\n");
         var fencing =
             view.Coordinator is null ? "-"
             : view.Fencing ? "on"
@@ -86,7 +106,7 @@ internal static class ClusterControl
         if (GetMoveBlocker(to, view) is { } reason)
             throw new ClusterInputException(reason);
         await ExternalTool
-            .GetOutputAsync(["crm_resource", "--resource", vip, "--move", "--node", to])
+            .GetOutputAsync(["crm_resource", "--resource", vip, "--move", "--node", to, ConstraintLifetime])
             .ConfigureAwait(false);
         try
         {

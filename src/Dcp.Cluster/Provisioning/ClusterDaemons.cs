@@ -29,7 +29,7 @@ internal static class ClusterDaemons
 
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
 
-    private static bool HasSystemd => Directory.Exists("/run/systemd/system");
+    internal static bool HasSystemd => Directory.Exists("/run/systemd/system");
 
     /// <exception cref="ClusterException">It is not known, because Corosync does not answer in time.</exception>
     internal static async Task<bool> AreRunningAsync() =>

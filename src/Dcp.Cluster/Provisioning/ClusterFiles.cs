@@ -3,42 +3,47 @@ namespace Dcp.Cluster.Provisioning;
 /// <summary>Files that are written together or not at all. If a later step fails, the old ones are restored.</summary>
 internal sealed class ClusterFiles
 {
-    private readonly List<(string Path, byte[]? Before, UnixFileMode Mode)> _written = [];
+    internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    internal const UnixFileMode Public = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
+    private readonly List<(string Path, OldFile? Before)> _written = [];
 
     private readonly HashSet<string> _changed = [];
+
+    private sealed record OldFile(byte[] Content, UnixFileMode Mode, FileOwner Owner, DateTime WrittenAt);
 
     /// <summary>The paths of written files.</summary>
     internal IReadOnlySet<string> Changed => _changed;
 
     /// <summary>Writes a file, unless it already has this content.</summary>
-    internal void Write(string path, byte[] content, UnixFileMode mode)
+    internal void Write(string path, byte[] content, UnixFileMode mode, FileOwner? owner = null)
     {
-        var before = File.Exists(path) ? File.ReadAllBytes(path) : null;
-        if (before is not null && before.AsSpan().SequenceEqual(content))
+        var before = Read(path);
+        if (before is not null && before.Content.AsSpan().SequenceEqual(content))
             return;
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        _written.Add((path, before, before is null ? mode : GetMode(path)));
-        WriteAtomically(path, content, mode);
+        WriteAtomically(path, content, mode, owner);
+        _written.Add((path, before));
         _changed.Add(path);
     }
 
     /// <summary>Removes a file, if it exists.</summary>
     internal void Remove(string path)
     {
-        if (!File.Exists(path))
+        if (Read(path) is not { } before)
             return;
-        _written.Add((path, File.ReadAllBytes(path), GetMode(path)));
+        _written.Add((path, before));
         File.Delete(path);
     }
 
     internal void Rollback()
     {
-        foreach (var (path, before, mode) in _written.AsEnumerable().Reverse())
+        foreach (var (path, before) in _written.AsEnumerable().Reverse())
         {
             if (before is null)
                 File.Delete(path);
             else
-                WriteAtomically(path, before, mode);
+                WriteAtomically(path, before.Content, before.Mode, before.Owner, before.WrittenAt);
         }
 
         _written.Clear();
@@ -48,20 +53,42 @@ internal sealed class ClusterFiles
     internal static UnixFileMode GetMode(string path) =>
         OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(path);
 
-    /// <summary>
-    /// Replaces a file as a whole by a new one, which never has wider permissions than <paramref name="mode"/>.
-    /// </summary>
-    internal static void WriteAtomically(string path, byte[] content, UnixFileMode mode)
+    internal static void SetMode(string path, UnixFileMode mode)
     {
-        var tempPath = path + ".dcp-new";
+        if (!OperatingSystem.IsWindows() && GetMode(path) != mode)
+            File.SetUnixFileMode(path, mode);
+    }
+
+    /// <summary>
+    /// Replaces a file as a whole by a new one, which never has wider permissions than <paramref name="mode"/>. After a
+    /// power loss, the file is the old or the new one.
+    /// </summary>
+    internal static void WriteAtomically(
+        string path,
+        byte[] content,
+        UnixFileMode mode,
+        FileOwner? owner = null,
+        DateTime? writtenAt = null
+    )
+    {
+        // The agent, the helper and a command may write the same file at once.
+        var tempPath = $"{path}.dcp-new{Environment.ProcessId}";
         File.Delete(tempPath);
         FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = mode;
+            options.UnixCreateMode = OwnerOnly;
         try
         {
             using (FileStream file = new(tempPath, options))
+            {
                 file.Write(content);
+                file.Flush(flushToDisk: true);
+            }
+
+            owner?.Apply(tempPath);
+            SetMode(tempPath, mode);
+            if (writtenAt is { } time)
+                File.SetLastWriteTimeUtc(tempPath, time);
             File.Move(tempPath, path, overwrite: true);
         }
         catch
@@ -70,4 +97,9 @@ internal sealed class ClusterFiles
             throw;
         }
     }
+
+    private static OldFile? Read(string path) =>
+        File.Exists(path)
+            ? new OldFile(File.ReadAllBytes(path), GetMode(path), FileOwner.Of(path), File.GetLastWriteTimeUtc(path))
+            : null;
 }

@@ -3,20 +3,17 @@ using System.Net.NetworkInformation;
 using System.Text;
 using System.Text.RegularExpressions;
 using Dcp.Cluster.Agents;
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
-using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Provisioning;
 
 /// <summary>Makes this host a member of a cluster, or removes it.</summary>
 internal sealed partial class ClusterMember(string etc, string cibFile, string agents)
 {
-    private const UnixFileMode PublicMode =
-        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_membershipTimeout = TimeSpan.FromSeconds(5);
-    private const UnixFileMode SecretMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     internal ClusterMember()
         : this("/etc/corosync", "/var/lib/pacemaker/cib/cib.xml", "/usr/lib/ocf/resource.d") { }
@@ -34,35 +31,35 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     /// </summary>
     /// <exception cref="ClusterInputException">The bundle does not fit this host.</exception>
     /// <exception cref="ClusterException">A step has failed. The files are as before.</exception>
-    internal async Task<IReadOnlyList<string>> JoinAsync(ClusterBundle bundle, CancellationToken cancellation)
+    internal async Task<IReadOnlyList<string>> JoinAsync(
+        ClusterBundle bundle,
+        bool force,
+        CancellationToken cancellation
+    )
     {
-        var node = FindLocalNode(bundle, LocalAddresses())
-            ?? throw new ClusterInputException(
-                $"this host has none of the cluster's addresses: {string.Join("; ", bundle.Members.Select(member => $"{member.Name} {string.Join(' ', member.Addresses)}"))}"
-            );
-        if (FindForeignCluster(bundle) is { } other)
-            throw new ClusterInputException(
-                $"this host is already a member of cluster '{other}' ({ConfPath}); run 'dcp cluster leave' first"
-            );
-        CheckPooler(bundle);
+        var node = RequireNode(bundle);
+        BundlePlan plan = new(ConfigStore.Default, bundle.CreatedAt, force);
+        var conf = Encoding.UTF8.GetBytes(bundle.CorosyncConf);
+        if (!plan.Accept(ConfPath, conf, isOwnedByBundle: true, isExample: !IsSameCluster(bundle)))
+            bundle = bundle with { CorosyncConf = ReadConf()! };
+        PoolerFiles pooler = new(bundle, plan);
         var isRunning = await ClusterDaemons.AreRunningAsync().ConfigureAwait(false);
 
         // Packages of some distributions start a cluster of their own, with only this host and no resources.
         var isMember = isRunning && IsSameCluster(bundle);
         await Watchdog.CheckAsync(bundle, isMember).ConfigureAwait(false);
         ClusterDaemons.CheckQuorumDevice(bundle);
-        var removesHosts =
-            isMember
-            && await MemberChange
-                .CheckJoinAsync(await File.ReadAllTextAsync(ConfPath, cancellation).ConfigureAwait(false), bundle)
-                .ConfigureAwait(false);
+        var removesHosts = isMember && await MemberChange.CheckJoinAsync(ReadConf()!, bundle).ConfigureAwait(false);
         var isServed = await AddressCheck.CheckAsync(bundle, isMember).ConfigureAwait(false);
         // Only a host that Corosync itself calls alone has no others to meet.
         var mustWaitForPeers = isMember ? await CountOnlineAsync().ConfigureAwait(false) != 1 : isServed;
         ClusterFiles files = new();
         DaemonChange daemons = new(isRunning);
+        IReadOnlyList<string> notes;
         try
         {
+            plan.SaveCopies();
+            notes = await pooler.WriteAsync(files).ConfigureAwait(false);
             if (!isMember && !HasResources(bundle))
             {
                 // Pacemaker writes its configuration again when it ends, and reads copies of it when it starts.
@@ -73,14 +70,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
 
             await WriteAsync(files, bundle, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
-            if (!bundle.HasQuorumDevice && files.Changed.Contains(ConfPath))
-                await ClusterDaemons.SetQuorumDeviceAsync(false).ConfigureAwait(false);
-            if (!isMember || files.Changed.Contains(KeyPath))
-                await daemons.StartAsync().ConfigureAwait(false);
-            else if (files.Changed.Contains(ConfPath))
-                await daemons.ReloadAsync().ConfigureAwait(false);
-            if (bundle.HasQuorumDevice && daemons.HasChanged)
-                await ClusterDaemons.SetQuorumDeviceAsync(true).ConfigureAwait(false);
+            await UpdateDaemonsAsync(daemons, files, bundle, isMember).ConfigureAwait(false);
             if (mustWaitForPeers && daemons.HasChanged)
                 await WaitForPeersAsync(isMember, cancellation).ConfigureAwait(false);
         }
@@ -90,16 +80,59 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
             throw;
         }
 
+        plan.Record();
+        await ServiceUnit.DisableAsync().ConfigureAwait(false);
         if (removesHosts)
             await MemberChange.PurgeRemovedAsync(bundle, node, cancellation).ConfigureAwait(false);
         return
         [
             $"this host is node {node}",
             .. files.Changed.Select(path => $"wrote {path}"),
+            .. plan.Notes,
+            .. notes,
             daemons.Description,
-            .. await CompleteAsync(bundle, files, cancellation).ConfigureAwait(false),
+            .. await pooler.ReloadAsync(files).ConfigureAwait(false),
+            .. await CompleteAsync(bundle, isMember ? null : node, cancellation).ConfigureAwait(false),
         ];
     }
+
+    private async Task UpdateDaemonsAsync(DaemonChange daemons, ClusterFiles files, ClusterBundle bundle, bool isMember)
+    {
+        if (!bundle.HasQuorumDevice && files.Changed.Contains(ConfPath))
+            await ClusterDaemons.SetQuorumDeviceAsync(false).ConfigureAwait(false);
+        if (!isMember || files.Changed.Contains(KeyPath))
+            await daemons.StartAsync().ConfigureAwait(false);
+        else if (files.Changed.Contains(ConfPath))
+            await daemons.ReloadAsync().ConfigureAwait(false);
+        if (bundle.HasQuorumDevice && daemons.HasChanged)
+            await ClusterDaemons.SetQuorumDeviceAsync(true).ConfigureAwait(false);
+    }
+
+    /// <summary>This host's name in the bundle, which must be that of the host's cluster if it has one.</summary>
+    private string RequireNode(ClusterBundle bundle)
+    {
+        var node = FindLocalNode(bundle, LocalAddresses())
+            ?? throw new ClusterInputException(
+                $"this host has none of the cluster's addresses: {string.Join("; ", bundle.Members.Select(member => $"{member.Name} {string.Join(' ', member.Addresses)}"))}"
+            );
+        if (FindForeignCluster(bundle) is { } other)
+            throw new ClusterInputException(
+                $"this host is already a member of cluster '{other}' ({ConfPath}); run 'dcp cluster leave' first"
+            );
+        if (ReadKey(ReadClusterName(bundle.CorosyncConf)) is { } key && !key.AsSpan().SequenceEqual(bundle.AuthKey))
+            throw new ClusterInputException(
+                "this bundle has a different key than the cluster, and would cut this node off; nothing was changed. "
+                    + "Run 'dcp cluster init' on a member for a bundle with the right key"
+            );
+        return node;
+    }
+
+    /// <summary>Corosync's configuration on this host; null if there is none.</summary>
+    internal string? ReadConf() => File.Exists(ConfPath) ? File.ReadAllText(ConfPath) : null;
+
+    /// <summary>The installed key; null if this host is not a member of this cluster.</summary>
+    internal byte[]? ReadKey(string? cluster) =>
+        CurrentClusterName == cluster && File.Exists(KeyPath) ? File.ReadAllBytes(KeyPath) : null;
 
     /// <summary>Restores the old files, and the previous state of the daemons.</summary>
     private async Task RollbackAsync(ClusterFiles files, DaemonChange daemons)
@@ -114,10 +147,9 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
 
     private async Task WriteAsync(ClusterFiles files, ClusterBundle bundle, CancellationToken cancellation)
     {
-        files.Write(ConfPath, Encoding.UTF8.GetBytes(bundle.CorosyncConf), PublicMode);
-        files.Write(KeyPath, bundle.AuthKey, SecretMode);
-        await Watchdog.WriteAsync(files, bundle, PublicMode).ConfigureAwait(false);
-        files.Write(ClusterBundle.PoolerFile, Encoding.UTF8.GetBytes(bundle.PoolerConfig), SecretMode);
+        files.Write(ConfPath, Encoding.UTF8.GetBytes(bundle.CorosyncConf), ClusterFiles.Public);
+        files.Write(KeyPath, bundle.AuthKey, ClusterFiles.OwnerOnly);
+        await Watchdog.WriteAsync(files, bundle, ClusterFiles.Public).ConfigureAwait(false);
         foreach (var agent in new[] { AgentProgram.Pooler, AgentProgram.Vip })
             files.Write(
                 $"{agents}/dcp/{agent}",
@@ -131,7 +163,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         // Only before Pacemaker's first start. Later, the configuration belongs to the cluster and not to this host.
         if (File.Exists(cibFile))
             return;
-        files.Write(cibFile, Encoding.UTF8.GetBytes(bundle.Cib), SecretMode);
+        files.Write(cibFile, Encoding.UTF8.GetBytes(bundle.Cib), ClusterFiles.OwnerOnly);
         cancellation.ThrowIfCancellationRequested();
         await SetCibOwnerAsync().ConfigureAwait(false);
     }
@@ -139,19 +171,36 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     /// <summary>
     /// Completes the steps that need running daemons. A failure here is no reason to undo the others.
     /// </summary>
+    /// <param name="newNode">This node's name if its daemons have just started.</param>
     private static async Task<IReadOnlyList<string>> CompleteAsync(
         ClusterBundle bundle,
-        ClusterFiles files,
+        string? newNode,
         CancellationToken cancellation
     )
     {
-        List<string> messages = [];
-        if (files.Changed.Contains(ClusterBundle.PoolerFile))
-            messages.AddRange(await ReloadAsync().ConfigureAwait(false));
-        messages.AddRange(await ReportMissingHostsAsync(bundle, cancellation).ConfigureAwait(false));
+        List<string> messages = [.. await ReportMissingHostsAsync(bundle, cancellation).ConfigureAwait(false)];
+        var areAllOnline = messages.Count == 0;
         if (await CibUpdater.TryInitializeAsync(bundle, cancellation).ConfigureAwait(false))
             messages.Add("the cluster had no resources; created them from the bundle");
+
+        // Otherwise a status that follows at once would report every resource that is still starting.
+        if (
+            newNode is not null
+            && areAllOnline
+            && !await Polling.UntilAsync(HasStartedAsync, s_peerTimeout, cancellation).ConfigureAwait(false)
+        )
+            messages.Add("not all resources have started yet; see 'dcp cluster status'");
         return messages;
+
+        async Task<bool> HasStartedAsync() =>
+            await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view
+            && (
+                view.Maintenance
+                || (
+                    view.RunsPooler(newNode)
+                    && view.Resources.All(found => found.Active || found.IsDisabled || !found.IsManagedByDcp)
+                )
+            );
     }
 
     /// <summary>
@@ -181,39 +230,6 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     {
         foreach (var file in CibFiles())
             await ExternalTool.GetOutputAsync(["chown", "hacluster:haclient", file]).ConfigureAwait(false);
-    }
-
-    /// <summary>Checks that dcp's configuration is valid on this host, before anything is written.</summary>
-    private static void CheckPooler(ClusterBundle bundle)
-    {
-        var (config, problems) = PoolerFile.WithSocketDirectory(() =>
-            ConfigLoader.LoadText(bundle.PoolerConfig, ClusterBundle.PoolerFile)
-        );
-        var errors = problems.Where(problem => problem.Severity >= ProblemSeverity.Fault).ToArray();
-        if (config is null || errors.Length > 0)
-            throw new ClusterInputException(
-                $"dcp's configuration has problems on this node: {string.Join("; ", errors.AsEnumerable())}"
-            );
-    }
-
-    /// <summary>Makes a running dcp reload a changed file.</summary>
-    private static async Task<IReadOnlyList<string>> ReloadAsync()
-    {
-        if (ManagedPooler.Find() is not { Socket: { } socket } record)
-            return [];
-        if (
-            await new PoolerEndPoint(socket).RunCommandAsync("RELOAD", s_peerTimeout).ConfigureAwait(false) is
-            { } problem
-        )
-            return [$"could not reload dcp: {problem}"];
-        var file = PoolerFile.Read(ClusterBundle.PoolerFile, isForStart: false);
-        return record.Port == file.Port
-            ? ["reloaded dcp"]
-            :
-            [
-                $"reloaded dcp; it keeps listening on port {record.Port} until you run 'dcp cluster restart' on "
-                    + "this node",
-            ];
     }
 
     /// <summary>
@@ -251,10 +267,10 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
         if (!seesPeers)
             throw new ClusterException(
                 isMember
-                    ? "this bundle cuts the node off from the others: its key or addresses differ from theirs. "
+                    ? "this bundle cuts the node off from the others: its addresses differ from theirs. "
                         + "All changes were rolled back"
-                    : "the cluster is already running, but its nodes do not know this one; run 'dcp cluster "
-                        + "join' with this bundle on each of them first. If you already did, they have a different "
+                    : "the cluster is already running, but its nodes do not know this one; add it to [cluster] on a "
+                        + "member and run 'dcp cluster push' first. If you already did, they have a different "
                         + "key or are unreachable. All changes were rolled back"
             );
     }
@@ -276,15 +292,19 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     /// </summary>
     /// <exception cref="ClusterInputException"><see cref="JoinAsync"/> did not make this host a member. Nothing was
     /// changed.</exception>
-    internal async Task LeaveAsync()
+    internal async Task LeaveAsync(bool force = false)
     {
         // A configuration that dcp has not written belongs to another cluster, or is the distribution's example.
         if (!File.Exists(LastAgentPath))
             throw new ClusterInputException(
                 $"this host did not join with 'dcp cluster join' ({LastAgentPath} is missing), so there is nothing to leave"
             );
+        await LeaveCheck.CheckAndMarkAsync(force).ConfigureAwait(false);
         await ClusterDaemons.StopAsync().ConfigureAwait(false);
         Watchdog.RemoveSettings();
+        await ServiceUnit.ReleaseAsync().ConfigureAwait(false);
+        PoolerAccount.Remove(new ClusterFiles());
+        ConfigStore.Default.Clear();
 
         // Pacemaker keeps copies of its configuration, and would use them again.
         foreach (var path in CibFiles().Concat([ConfPath, KeyPath, $"{agents}/dcp/{AgentProgram.Pooler}"]))
@@ -314,7 +334,7 @@ internal sealed partial class ClusterMember(string etc, string cibFile, string a
     }
 
     /// <summary>The name of the cluster in this host's configuration of Corosync; null if there is none.</summary>
-    private string? CurrentClusterName => File.Exists(ConfPath) ? ReadClusterName(File.ReadAllText(ConfPath)) : null;
+    private string? CurrentClusterName => ReadClusterName(ReadConf() ?? "");
 
     private bool IsSameCluster(ClusterBundle bundle) =>
         CurrentClusterName is { } name && name == ReadClusterName(bundle.CorosyncConf);

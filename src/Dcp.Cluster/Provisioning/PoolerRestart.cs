@@ -1,3 +1,4 @@
+using Dcp.Cluster.Agents;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 
@@ -14,25 +15,34 @@ internal static class PoolerRestart
     /// <returns>The host's name.</returns>
     /// <exception cref="ClusterInputException">There is no other host to serve the clients meanwhile.</exception>
     /// <exception cref="ClusterException">dcp does not stop or start in time.</exception>
-    internal static async Task<string> RunAsync(CancellationToken cancellation)
+    internal static async Task<string> RunAsync(Action<string> print, CancellationToken cancellation)
     {
         var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-        var node = (
-            await ExternalTool.GetOutputAsync(["crm_node", "--name"], cancellation).ConfigureAwait(false)
-        ).Trim();
+        var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
         if (view.Maintenance)
             throw new ClusterInputException(
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
             );
-        if (
-            !view.Resources.Any(found =>
-                found.IsPooler && found.Node != node && found is { Active: true, Failed: false }
-            )
-        )
+        var others = view.Nodes.Select(other => other.Name).Except([node]).ToList();
+        if (!others.Any(view.RunsPooler))
             throw new ClusterInputException("dcp is not running on any other node, so a restart would cause an outage");
+        if (view.CanServe(node) && !others.Any(view.CanServe))
+            throw new ClusterInputException(
+                "no other node is ready to serve clients, so a restart would cause an outage; see 'dcp cluster status'"
+            );
+        var file = PoolerFile.Read(ClusterBundle.PoolerFile, isForStart: true);
+        if (file.Config is not { } config)
+            throw new ClusterInputException($"dcp would not start again: {file.Problem}");
+        if (
+            await PoolerAccount.AdoptAsync(new ClusterFiles(), config, isRunning: true).ConfigureAwait(false) is
+            { } note
+        )
+            print(note);
 
         List<string> command = ["crm_resource", "--resource", ResourceNames.Clone, "--node", node];
-        await ExternalTool.GetOutputAsync([.. command, "--ban"], cancellation).ConfigureAwait(false);
+        await ExternalTool
+            .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetime], cancellation)
+            .ConfigureAwait(false);
         try
         {
             await WaitForStateAsync(node, shouldRun: false, cancellation).ConfigureAwait(false);

@@ -34,6 +34,9 @@ internal interface IPoolerControl
     /// <summary>The service that knows which node has which address; null if there is none.</summary>
     IClusterManager? Manager { get; }
 
+    /// <summary>The files at the last start or reload.</summary>
+    LoadedFiles LoadedFiles { get; }
+
     /// <summary>The sockets that listen for clients.</summary>
     IEnumerable<(EndPoint EndPoint, int Descriptor)> Listeners { get; }
 

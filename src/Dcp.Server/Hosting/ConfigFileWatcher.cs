@@ -38,38 +38,13 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
     private void Check()
     {
         var before = _lastState;
-        _lastState = string.Join('\n', GetFiles(pooler.Host.Registry.Config).Select(Describe));
+        _lastState = string.Join('\n', ConfigFiles.All(pooler.Host.Registry.Config).Select(Describe));
         _loadedState ??= _lastState;
         if (_lastState == _loadedState || _lastState != before)
             return;
         _loadedState = _lastState;
         pooler.Log.Note("configuration files have changed, re-reading config");
         pooler.Reload();
-    }
-
-    private static IEnumerable<string> GetFiles(DcpConfig config)
-    {
-        var settings = config.Pooler;
-        string?[] named =
-        [
-            settings.AuthFile,
-            // Included even if the files were missing and could not be read.
-            settings.AuthHbaFile,
-            settings.AuthIdentFile,
-            settings.PeerKey?.File,
-            settings.ClientTlsCertFile,
-            settings.ClientTlsKeyFile,
-            settings.ClientTlsCaFile,
-            settings.ServerTlsCertFile,
-            settings.ServerTlsKeyFile,
-            settings.ServerTlsCaFile,
-            config.Web?.TlsCertFile,
-            config.Web?.TlsKeyFile,
-        ];
-        return config
-            .Files.Concat(config.Hba.Files)
-            .Concat(named.OfType<string>().Where(name => name.Length > 0))
-            .Distinct();
     }
 
     /// <summary>

@@ -201,6 +201,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         }
 
         _fileWatcher.Initialize();
+        LoadedFiles = LoadedFiles.Read(Host.Registry.Config);
         Peers.Start(EndPoints);
         var first = _transport.Reactors[0];
         first.Post(OnHeartbeat);
@@ -257,6 +258,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                     file,
                     [.. tlsErrors.Select(text => new ConfigProblem(ProblemSeverity.Error, file, 0, text))]
                 );
+            LoadedFiles = LoadedFiles.Read(Host.Registry.Config);
             if (hasNodeChanges)
                 _cluster?.Configure(config.ClusterNodes);
             _ = Log.WatchAsync(_extraListeners.ConfigureAsync(config), "listeners");
@@ -302,6 +304,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                 Log.Warn(problem.ToString());
         }
     }
+
+    public LoadedFiles LoadedFiles { get; private set; } = LoadedFiles.None;
 
     public IClusterControl? Cluster => _cluster;
 

@@ -131,7 +131,8 @@ internal sealed partial class ClientSession
         Host.Log.ClientClosed(
             LogName,
             CloseReason ?? CloseReason.ClientRequest,
-            (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalSeconds
+            (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalSeconds,
+            ClusterMonitorLogin.Matches(this)
         );
         // A client in login waits after each message, so it reads the error before it sends again.
         if (_isErrorSent && State != ClientState.Login && !HasNoInput)

@@ -3,15 +3,15 @@ namespace Dcp.Server.Telemetry;
 /// <content>Closed connections, which are counted even if they are not logged.</content>
 internal sealed partial class PoolerLog
 {
-    internal void ClientClosed(string who, CloseReason reason, long seconds) =>
-        Closed(CloseSide.Client, who, reason, seconds);
+    internal void ClientClosed(string who, CloseReason reason, long seconds, bool isQuiet = false) =>
+        Closed(CloseSide.Client, who, reason, seconds, isQuiet);
 
     internal void ServerClosed(string who, CloseReason reason, long seconds) =>
-        Closed(CloseSide.Server, who, reason, seconds);
+        Closed(CloseSide.Server, who, reason, seconds, isQuiet: false);
 
-    private void Closed(CloseSide side, string who, CloseReason reason, long seconds)
+    private void Closed(CloseSide side, string who, CloseReason reason, long seconds, bool isQuiet)
     {
         Closes.Increment(side, reason.Label);
-        LogClosed(GetLevel(connections().Disconnections), who, reason.Text, seconds);
+        LogClosed(GetLevel(!isQuiet && connections().Disconnections), who, reason.Text, seconds);
     }
 }

@@ -20,14 +20,15 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     /// <summary>The reasons for closed connections so far.</summary>
     internal CloseCounts Closes { get; } = new();
 
-    internal void ClientLogin(string who, string database, string user, string tls, string replication) =>
-        LogClientLogin(GetLevel(connections().Connections), who, database, user, tls, replication);
-
-    internal void ClientClosed(string who, string reason, long seconds)
-    {
-        Closes.Increment(CloseSide.Client, reason);
-        LogClosed(GetLevel(connections().Disconnections), who, reason, seconds);
-    }
+    /// <param name="isQuiet">Log the line only with <c>verbose</c>.</param>
+    internal void ClientLogin(
+        string who,
+        string database,
+        string user,
+        string tls,
+        string replication,
+        bool isQuiet = false
+    ) => LogClientLogin(GetLevel(!isQuiet && connections().Connections), who, database, user, tls, replication);
 
     internal void ClientError(string who, string message)
     {
@@ -44,12 +45,6 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
 
     internal void ServerConnected(string who, string from) =>
         LogServerConnected(GetLevel(connections().Connections), who, from);
-
-    internal void ServerClosed(string who, string reason, long seconds)
-    {
-        Closes.Increment(CloseSide.Server, reason);
-        LogClosed(GetLevel(connections().Disconnections), who, reason, seconds);
-    }
 
     /// <summary>Logs that no host of the database can be reached.</summary>
     internal void DatabaseUnreachable(string name, string text)

@@ -29,7 +29,7 @@ public sealed class JoinAndLeaveTests : IDisposable
         (await lab.RunDcpAsync("ha2", "cluster", "join", bundle)).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
 
-        // The address of the database's host, an interface that is not there, and another key.
+        // The address of the database's host, and an interface that is not there.
         await AssertJoinRejectedAsync(
             lab,
             1,
@@ -37,7 +37,14 @@ public sealed class JoinAndLeaveTests : IDisposable
             "is in use by 02:dc:00:00:00:c8, which is not a cluster node"
         );
         await AssertJoinRejectedAsync(lab, 1, "10.77.0.100/24 eth9", "this node has no interface 'eth9'; available:");
-        await AssertJoinRejectedAsync(lab, 3, "10.77.0.100/24", "this bundle cuts the node off from the others");
+
+        // A host outside the cluster cannot know its key, so its bundle is rejected before anything is stopped.
+        var corosync = (await lab.ExecAsync("ha1", "pidof", "corosync")).Output;
+        var (foreign, _) = await InitAsync(lab, "10.77.0.100/24", "fence = none", host: "client");
+        var rejected = await lab.RunDcpAsync("ha1", "cluster", "join", foreign);
+        Assert.Equal(1, rejected.ExitCode);
+        Assert.Contains("different key than the cluster", rejected.Error, StringComparison.Ordinal);
+        Assert.Equal(corosync, (await lab.ExecAsync("ha1", "pidof", "corosync")).Output);
         await lab.WaitUntilHealthyAsync();
     }
 
@@ -211,7 +218,12 @@ public sealed class JoinAndLeaveTests : IDisposable
     private async Task<string> CreateBundleAsync(LabScope lab, string vip, string extraLines) =>
         (await InitAsync(lab, vip, extraLines)).Bundle;
 
-    private async Task<(string Bundle, ToolResult Init)> InitAsync(LabScope lab, string vip, string extraLines)
+    private async Task<(string Bundle, ToolResult Init)> InitAsync(
+        LabScope lab,
+        string vip,
+        string extraLines,
+        string host = "ha1"
+    )
     {
         var config = Path.Combine(_directory, $"{Guid.NewGuid():N}.ini");
         await File.WriteAllTextAsync(
@@ -235,6 +247,6 @@ public sealed class JoinAndLeaveTests : IDisposable
             """
         );
         var bundle = Path.ChangeExtension(config, "tar");
-        return (bundle, (await lab.RunDcpAsync("ha1", "cluster", "init", config, "-o", bundle)).EnsureSuccess());
+        return (bundle, (await lab.RunDcpAsync(host, "cluster", "init", config, "-o", bundle)).EnsureSuccess());
     }
 }

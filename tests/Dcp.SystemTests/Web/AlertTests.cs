@@ -51,6 +51,11 @@ public sealed class AlertTests : IDisposable
                 ("dcp_target_connect_errors_total{instance=\"a\",owner=\"in\",target=\"one\"}", "3x240"),
                 ("dcp_frontend_errors_total{instance=\"a\",frontend=\"in\"}", "3x240"),
                 ("dcp_gc_pause_time_seconds_total{instance=\"a\"}", "0+0.001x240"),
+                ("dcp_certificate_expiry_timestamp_seconds{instance=\"a\",file=\"a.crt\"}", "2592000x240"),
+                ("dcp_cluster_quorum{instance=\"a\"}", "1x240"),
+                ("dcp_cluster_vip_up{instance=\"a\",vip=\"vip1\"}", "1x119 0 1x120"),
+                ("dcp_cluster_problem_count{instance=\"a\",kind=\"fencing\"}", "0x240"),
+                ("dcp_cluster_problem_count{instance=\"a\",kind=\"config\"}", "0x110 1x130"),
             ]
         );
 
@@ -59,8 +64,14 @@ public sealed class AlertTests : IDisposable
         AssertFiringAsync(
             "30m",
             [
+                "DcpCertificateExpires",
                 "DcpClientsNearLimit",
                 "DcpClientsWaitLong",
+                "DcpClusterCannotFence",
+                "DcpClusterConfigDiffers",
+                "DcpClusterDegraded",
+                "DcpClusterNoQuorum",
+                "DcpClusterVipDown",
                 "DcpConnectErrors",
                 "DcpDown",
                 "DcpFrontendErrors",
@@ -110,6 +121,12 @@ public sealed class AlertTests : IDisposable
                 ("dcp_target_connect_errors_total{instance=\"a\",owner=\"in\",target=\"one\"}", "0+30x240"),
                 ("dcp_frontend_errors_total{instance=\"a\",frontend=\"in\"}", "0+1x240"),
                 ("dcp_gc_pause_time_seconds_total{instance=\"a\"}", "0+1x240"),
+                ("dcp_certificate_expiry_timestamp_seconds{instance=\"a\",file=\"a.crt\"}", "86400x240"),
+                ("dcp_cluster_quorum{instance=\"a\"}", "0x240"),
+                ("dcp_cluster_vip_up{instance=\"a\",vip=\"vip1\"}", "0x240"),
+                ("dcp_cluster_problem_count{instance=\"a\",kind=\"fencing\"}", "1x240"),
+                ("dcp_cluster_problem_count{instance=\"a\",kind=\"config\"}", "1x240"),
+                ("dcp_cluster_problem_count{instance=\"a\",kind=\"node\"}", "1x240"),
             ]
         );
 

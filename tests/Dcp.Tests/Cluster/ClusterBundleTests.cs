@@ -2,6 +2,7 @@ using System.Net;
 using Dcp.Cluster;
 using Dcp.Cluster.Config;
 using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Provisioning;
 
@@ -78,6 +79,33 @@ public sealed class ClusterBundleTests : IDisposable
             $"{_file}.none: no such file; create it with 'dcp cluster init'",
             Assert.Throws<ClusterInputException>(() => ClusterBundle.Read(_file + ".none")).Message
         );
+    }
+
+    [Fact]
+    public void Users_and_the_creation_time_travel_with_the_bundle_and_damage_is_noticed()
+    {
+        var path = Path.GetTempFileName();
+        var written = ClusterBundle.Create(s_config, "[databases]", null) with
+        {
+            Extras = new ConfigSet(new Dictionary<string, byte[]> { ["tls/users.txt"] = [.. "\"app\" \"secret\""u8] }),
+            CreatedAt = new DateTimeOffset(2030, 1, 2, 3, 4, 5, TimeSpan.Zero),
+        };
+        try
+        {
+            written.Write(path);
+            var read = ClusterBundle.Read(path);
+            Assert.Equal((written.Extras.Digest, written.CreatedAt), (read.Extras.Digest, read.CreatedAt));
+            Assert.Equal(["tls/users.txt"], read.FindDifferences(written with { Extras = ConfigSet.Empty }));
+
+            var content = File.ReadAllBytes(path);
+            content[content.AsSpan().IndexOf("secret\""u8)]++;
+            File.WriteAllBytes(path, content);
+            Assert.Throws<ClusterInputException>(() => ClusterBundle.Read(path));
+        }
+        finally
+        {
+            File.Delete(path);
+        }
     }
 
     [Fact]

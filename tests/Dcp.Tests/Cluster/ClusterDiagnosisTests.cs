@@ -1,4 +1,5 @@
 using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Tests.Cluster;
 
@@ -32,6 +33,98 @@ public sealed class ClusterDiagnosisTests
           <fence_history/>
         </pacemaker-result>
         """;
+
+    [Theory]
+    [InlineData("pool_mode=1", "pool_mode=2", "different versions of pool_mode: ha1 versus ha2", "push --force")]
+    [InlineData("a=1 /etc/dcp/tls.crt=1", "a=1 /etc/dcp/tls.crt=2", "versions of /etc/dcp/tls.crt:", "push --force")]
+    [InlineData("/srv/users=1", "/srv/users=2", "versions of /srv/users:", "copy the right /srv/users")]
+    [InlineData("a=1", "a=1 b=1", "versions of b:", "push --force")]
+    [InlineData(
+        "a=1",
+        "a=1 reload:/etc/dcp/a%20b",
+        "ha2 has not loaded the current /etc/dcp/a b",
+        "on ha2: dcp cluster push"
+    )]
+    [InlineData("listen_port=2", "listen_port=1 restart:listen_port", "ha2 needs a restart for listen_port", "restart")]
+    [InlineData("a=1", "a=1 no-users", "no user can log in on ha2", "dcp cluster push")]
+    [InlineData("a=1", "a=1 behind", "ha2 has not received", "journalctl")]
+    [InlineData("a=1", "a=1 root from-a-later-version", "dcp on ha2 runs as root", "on ha2: dcp cluster restart")]
+    public void What_the_running_processes_serve_is_compared(string first, string second, string text, string command)
+    {
+        var healthy = ClusterView.Parse(HealthyXml);
+        var view = healthy with
+        {
+            Nodes =
+            [
+                .. healthy.Nodes.Zip([first, second], (node, report) =>
+                    node with
+                    {
+                        Report = NodeReport.Parse(report),
+                    }
+                ),
+            ],
+        };
+
+        var finding = Assert.Single(ClusterDiagnosis.Analyze(view, null));
+
+        Assert.Contains(text, finding.Text, StringComparison.Ordinal);
+        Assert.Contains(command, finding.Command, StringComparison.Ordinal);
+        var health = PacemakerManager.Summarize(new StatusSnapshot(HealthyXml, [finding]));
+        Assert.Equal((1, 0, "ha1"), (health.Problems["config"], health.Problems["fencing"], health.Vips["vip1"]));
+    }
+
+    [Theory]
+    [InlineData(false, true, true, "")]
+    [InlineData(false, false, true, "cancel_wait_for_all")]
+    [InlineData(true, false, false, "")]
+    [InlineData(true, false, true, "--confirm")]
+    public void A_dangerous_override_is_suggested_only_where_it_helps(
+        bool hasQuorum,
+        bool isNew,
+        bool hasFailed,
+        string expected
+    )
+    {
+        var healthy = ClusterView.Parse(HealthyXml);
+        var view = healthy with
+        {
+            Quorum = hasQuorum,
+            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { Online = false, Unclean = true }],
+            FencingResults = new Dictionary<string, string> { ["ha2"] = hasFailed ? "failed" : "success" },
+        };
+
+        var commands = string.Concat(ClusterDiagnosis.Analyze(view, new QuorumView(1, 2, 1, !hasQuorum), isNew: isNew));
+
+        Assert.Equal(
+            expected,
+            string.Concat(((string[])["cancel_wait_for_all", "--confirm"]).Where(commands.Contains))
+        );
+    }
+
+    [Theory]
+    [InlineData(true, "5432", "", null)]
+    [InlineData(true, "0", "", "no other node can serve clients")]
+    [InlineData(false, "5432", "", "no other node can serve clients")]
+    [InlineData(false, "5432", "ha2", null)]
+    public void The_last_serving_node_leaves_only_after_the_others_have_left(
+        bool isOnline,
+        string port,
+        string left,
+        string? problem
+    )
+    {
+        var healthy = ClusterView.Parse(HealthyXml);
+        var view = healthy with
+        {
+            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { Online = isOnline, Port = port }],
+            Resources = [.. healthy.Resources.Where(resource => isOnline || resource.Node != "ha2")],
+        };
+
+        Assert.Equal(
+            problem,
+            LeaveCheck.FindProblem("ha1", view, new QuorumView(isOnline ? 2 : 1, 2, 1, false), [left])
+        );
+    }
 
     [Fact]
     public void A_healthy_cluster_has_no_findings() => Assert.Empty(Find(HealthyXml));
@@ -70,10 +163,15 @@ public sealed class ClusterDiagnosisTests
         "name='dcp-port' value='5432'",
         "name='dcp-port' value='6432'",
         "different ports: ha1 6432, ha2 5432",
-        "join"
+        "dcp cluster restart"
     )]
     [InlineData("name='dcp-port' value='5432'", "name='dcp-port' value='0'", "is not ready to serve", "dcp check")]
-    [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='bb'", "files differ: ha1 bb, ha2 aa", "join")]
+    [InlineData(
+        "name='dcp-files' value='aa'",
+        "name='dcp-files' value='bb'",
+        "files differ: ha1 bb, ha2 aa",
+        "RELOAD CLUSTER"
+    )]
     [InlineData("name='dcp-files' value='aa'", "name='dcp-files' value='unusable'", "is invalid", "dcp check")]
     [InlineData(
         "<fence_history/>",

@@ -12,12 +12,16 @@ internal static class ClusterCommand
         {
             ClusterInitCommand.Create(),
             CreateJoin(),
+            ClusterPushCommand.CreatePush(),
+            ClusterPushCommand.CreateRollback(),
             CreateApply(),
             ClusterStatusCommand.Create(),
             CreateMove(),
             CreateRestart(),
             CreateMaintenance(),
             CreateLeave(),
+            ClusterPushCommand.CreateHelper(),
+            ClusterPushCommand.CreateTrial(),
         };
 
     /// <summary>As <see cref="Verb.WithAction"/>.</summary>
@@ -29,18 +33,15 @@ internal static class ClusterCommand
 
     private static Command CreateJoin()
     {
-        Argument<FileInfo> bundle = new("bundle") { Description = "The file created by 'dcp cluster init'." };
-        Command command = new("join", "Add this host to the cluster. Run it again to apply changes.") { bundle };
+        var bundle = CreateBundleArgument();
+        var force = CreateForceOption("Replace files that are newer than the bundle or were edited here.");
+        Command command = new("join", "Add this host to the cluster.") { bundle, force };
         return command.WithAction(
             async (parsed, cancellation) =>
             {
                 RequireRoot();
-                foreach (
-                    var line in await new ClusterMember().JoinAsync(
-                        ClusterBundle.Read(parsed.GetRequiredValue(bundle).FullName),
-                        cancellation
-                    )
-                )
+                var loaded = ReadBundle(parsed.GetRequiredValue(bundle));
+                foreach (var line in await new ClusterMember().JoinAsync(loaded, parsed.GetValue(force), cancellation))
                     await Console.Out.WriteLineAsync(line);
                 return ExitCode.Success;
             }
@@ -49,25 +50,35 @@ internal static class ClusterCommand
 
     private static Command CreateApply()
     {
-        Argument<FileInfo> bundle = new("bundle") { Description = "The file created by 'dcp cluster init'." };
+        var bundle = CreateBundleArgument();
+        var force = CreateForceOption("Apply a bundle that is older than the last change.");
         Command command = new(
             "apply",
             "Update the running cluster with the bundle's virtual IP addresses, fence devices and options."
         )
         {
             bundle,
+            force,
         };
         return command.WithAction(
             async (parsed, _) =>
             {
-                var loaded = ClusterBundle.Read(parsed.GetRequiredValue(bundle).FullName);
+                var loaded = ReadBundle(parsed.GetRequiredValue(bundle));
                 new ClusterMember().RequireSameCluster(loaded);
-                var changed = await CibUpdater.ApplyAsync(loaded);
+                var changed = await CibUpdater.ApplyAsync(loaded, parsed.GetValue(force));
                 await Console.Out.WriteLineAsync(changed.Count == 0 ? "nothing changed" : string.Join('\n', changed));
                 return ExitCode.Success;
             }
         );
     }
+
+    internal static Option<bool> CreateForceOption(string description) => new("--force") { Description = description };
+
+    private static Argument<string> CreateBundleArgument() =>
+        new("bundle") { Description = "The file created by 'dcp cluster init', or - for standard input." };
+
+    private static ClusterBundle ReadBundle(string path) =>
+        ClusterBundle.Read(path == "-" ? "/dev/stdin" : Path.GetFullPath(path));
 
     private static Command CreateMove()
     {
@@ -96,7 +107,7 @@ internal static class ClusterCommand
         return command.WithAction(
             async (parsed, cancellation) =>
             {
-                var node = await PoolerRestart.RunAsync(cancellation);
+                var node = await PoolerRestart.RunAsync(Console.WriteLine, cancellation);
                 await Console.Out.WriteLineAsync($"dcp has restarted on {node}");
                 return ExitCode.Success;
             }
@@ -122,19 +133,20 @@ internal static class ClusterCommand
 
     private static Command CreateLeave()
     {
-        Command command = new("leave", "Move all resources off this host and remove it from the cluster.");
+        var force = CreateForceOption("Leave even if the VIPs would stop.");
+        Command command = new("leave", "Move all resources off this host and remove it from the cluster.") { force };
         return command.WithAction(
             async (parsed, _) =>
             {
                 RequireRoot();
                 ClusterOwnership.RequireDcpCluster();
-                await new ClusterMember().LeaveAsync();
+                await new ClusterMember().LeaveAsync(parsed.GetValue(force));
                 return ExitCode.Success;
             }
         );
     }
 
-    private static void RequireRoot()
+    internal static void RequireRoot()
     {
         if (!Environment.IsPrivilegedProcess)
             throw new ClusterException("this command must be run as root");

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Dcp.Cluster;
 using Dcp.Cluster.Config;
 using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
 
@@ -15,6 +16,7 @@ internal static class ClusterInitCommand
     private static readonly Argument<FileInfo> s_file = new("file")
     {
         Description = "Configuration file with a [cluster] section.",
+        DefaultValueFactory = _ => new FileInfo(ClusterBundle.PoolerFile),
     };
     private static readonly Option<string> s_output = new("--output", "-o")
     {
@@ -52,15 +54,13 @@ internal static class ClusterInitCommand
 
         foreach (var problem in problems.Where(problem => problem.Severity != ProblemSeverity.Note))
             await Console.Error.WriteLineAsync(problem.ToString());
-        if (cluster is null)
+        if (config is null || cluster is null)
             return ExitCode.BadInput;
         foreach (var device in cluster.Fencing)
             await FenceMetadata.CheckAsync(device);
 
         var before = File.Exists(output) ? ClusterBundle.Read(output) : null;
-        var bundle = ClusterBundle.Create(cluster, await File.ReadAllTextAsync(file), before?.AuthKey);
-        if (before is not null && NodeIds.ValidateChange(before.CorosyncConf, bundle.CorosyncConf) is { } conflict)
-            throw new ClusterInputException(conflict);
+        var bundle = CreateBundle(config, cluster, await File.ReadAllTextAsync(file), before);
         var differences = before is null ? [] : bundle.FindDifferences(before);
         if (before is null || differences.Count > 0)
             bundle.Write(output);
@@ -73,8 +73,13 @@ internal static class ClusterInitCommand
         );
         if (before is not null && bundle.Nodes != before.Nodes)
             await Console.Out.WriteLineAsync(
-                "the hosts have changed: run 'dcp cluster leave' on each removed host, 'dcp cluster apply' on one "
-                    + "remaining host, then 'dcp cluster join' on each remaining host, and finally on each new host"
+                "the hosts have changed: unless 'dcp cluster push' has done so, run 'dcp cluster leave' on each removed "
+                    + "host, 'dcp cluster apply' on one remaining host, and 'dcp cluster join' on each remaining host"
+            );
+        if (config is { HasNoUsers: true, Frontends.Count: 0 })
+            await Console.Error.WriteLineAsync(
+                $"dcp: no user can log in: add the users to {config.Pooler.AuthFile ?? "an auth_file"}, then run "
+                    + "this command again, or 'dcp cluster push' in the running cluster"
             );
         foreach (var unreachable in await HostCheck.FindUnreachableAsync(bundle))
             await Console.Error.WriteLineAsync($"dcp: {unreachable} does not respond to ping from this host");
@@ -83,5 +88,26 @@ internal static class ClusterInitCommand
                 "dcp: fence = none: an isolated host keeps its VIPs, so two hosts may hold the same address"
             );
         return ExitCode.Success;
+    }
+
+    /// <summary>The key is that of this host if it is a member, or else that of the bundle that is replaced.</summary>
+    private static ClusterBundle CreateBundle(
+        DcpConfig config,
+        ClusterConfig cluster,
+        string text,
+        ClusterBundle? before
+    )
+    {
+        ClusterMember member = new();
+        var installedKey = member.ReadKey(cluster.Name);
+        var extras = ConfigDirectory.Default.Read(config).Files.Where(file => file.Key != ConfigSet.MainFile);
+        var bundle = ClusterBundle.Create(cluster, text, installedKey ?? before?.AuthKey) with
+        {
+            Extras = new ConfigSet(extras.ToDictionary()),
+        };
+        var conf = installedKey is null ? before?.CorosyncConf : member.ReadConf();
+        return conf is not null && NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } conflict
+            ? throw new ClusterInputException(conflict)
+            : bundle;
     }
 }

@@ -28,11 +28,7 @@ internal static class ClusterStatusCommand
     private static async Task<int> RunAsync(bool isJson)
     {
         var view = await ClusterControl.GetViewAsync();
-        var findings = ClusterDiagnosis.Analyze(
-            view,
-            await QuorumView.ReadAsync(),
-            view.Fencing && await Watchdog.IsRunningAsync()
-        );
+        var findings = await ClusterControl.DiagnoseAsync(view);
         await Console.Out.WriteAsync(
             isJson
                 ? JsonSerializer.Serialize(ClusterReport.From(view, findings), ClusterReportJson.Default.ClusterReport)

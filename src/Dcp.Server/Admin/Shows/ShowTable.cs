@@ -21,6 +21,7 @@ internal static class ShowTable
         new TargetsShow(),
         new NodesShow(),
         new BudgetShow(),
+        new FingerprintShow(),
         new HostsShow(),
         new RetriesShow(),
         new ReadsShow(),

@@ -24,7 +24,8 @@ internal static class AuthenticationStage
             session.DatabaseName,
             session.UserName,
             session.Identity.Tls is { Length: > 0 } tls ? tls : "no",
-            session.Identity.Replication.Parameter
+            session.Identity.Replication.Parameter,
+            ClusterMonitorLogin.Matches(session)
         );
         var isConsole = session.DatabaseName == DcpConfig.ConsoleDatabase;
         var isFull = host.ClientCount > host.Settings.MaxClientConn;

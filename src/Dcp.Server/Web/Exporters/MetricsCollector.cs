@@ -13,5 +13,7 @@ internal static class MetricsCollector
             .. PoolMetrics.Collect(control, clock),
             .. TargetMetrics.Collect(control, clock),
             .. HostMetrics.Collect(control.Host.Registry.HostLimits),
+            .. ClusterMetrics.Collect(control),
+            CertificateMetrics.Collect(control),
         ];
 }

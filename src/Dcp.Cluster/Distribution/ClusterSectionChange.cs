@@ -1,0 +1,70 @@
+using Dcp.Cluster.Config;
+using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Provisioning;
+using Dcp.Server.Config;
+
+namespace Dcp.Cluster.Distribution;
+
+/// <summary>
+/// The part of a push that changes [cluster]. It takes the steps of <c>apply</c> and <c>join</c>, in the order that
+/// keeps the cluster running.
+/// </summary>
+internal sealed class ClusterSectionChange(ClusterConfig cluster)
+{
+    private readonly ClusterMember _member = new();
+
+    /// <summary>Corosync has other nodes than the configuration.</summary>
+    internal bool ChangesNodes =>
+        !NodeIds.Parse(_member.ReadConf() ?? "").Keys.ToHashSet().SetEquals(cluster.Nodes.Select(node => node.Name));
+
+    internal bool ChangesCorosync => CreateBundle().CorosyncConf != _member.ReadConf();
+
+    /// <exception cref="ClusterInputException">The text has no valid [cluster].</exception>
+    internal static ClusterSectionChange From(string poolerConfig)
+    {
+        var (config, problems) = ConfigLoader.LoadText(poolerConfig, ClusterBundle.PoolerFile);
+        ClusterConfig? cluster = null;
+        if (config is not null)
+            (cluster, problems) = ClusterConfigReader.Read(config);
+        return new ClusterSectionChange(cluster ?? throw new ClusterInputException(string.Join('\n', problems)));
+    }
+
+    /// <param name="nodes">The nodes that take part in the push.</param>
+    /// <exception cref="ClusterInputException">The cluster cannot make this change now.</exception>
+    internal async Task CheckAsync(IReadOnlyCollection<string> nodes)
+    {
+        var bundle = CreateBundle();
+        _member.RequireSameCluster(bundle);
+        var conf = _member.ReadConf()!;
+        if (NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } conflict)
+            throw new ClusterInputException(conflict);
+        var current = NodeIds.Parse(conf).Keys.ToList();
+        var desired = cluster.Nodes.Select(node => node.Name).ToList();
+        await MemberChange.RequireOffAsync(current.Except(desired)).ConfigureAwait(false);
+
+        // A node that is away gets dcp's files when it returns, but it needs Corosync's configuration to return.
+        if (ChangesCorosync && current.Intersect(desired).Except(nodes).ToList() is { Count: > 0 } away)
+            throw new ClusterInputException(
+                $"this change of [cluster] needs all nodes, but {string.Join(", ", away)} is offline"
+            );
+        foreach (var device in cluster.Fencing)
+            await FenceMetadata.CheckAsync(device).ConfigureAwait(false);
+        await Watchdog.CheckAsync(bundle, isRunning: true).ConfigureAwait(false);
+        ClusterDaemons.CheckQuorumDevice(bundle);
+        await AddressCheck.CheckAsync(bundle, isMember: true).ConfigureAwait(false);
+    }
+
+    internal Task<IReadOnlyList<string>> UpdatePacemakerAsync() => CibUpdater.ApplyAsync(CreateBundle(), force: true);
+
+    /// <summary>Runs on each node in turn, after it has installed the configuration.</summary>
+    internal static async Task UpdateCorosyncAsync(CancellationToken cancellation)
+    {
+        var text = await File.ReadAllTextAsync(ClusterBundle.PoolerFile, cancellation).ConfigureAwait(false);
+        var change = From(text);
+        if (change.ChangesCorosync)
+            await change._member.JoinAsync(change.CreateBundle(text), force: true, cancellation).ConfigureAwait(false);
+    }
+
+    private ClusterBundle CreateBundle(string poolerConfig = "") =>
+        ClusterBundle.Create(cluster, poolerConfig, _member.ReadKey(cluster.Name));
+}

@@ -1,0 +1,72 @@
+using Dcp.Cluster.Provisioning;
+using Dcp.Server.Config;
+
+namespace Dcp.Cluster.Distribution;
+
+/// <summary>Replaces a node's shared files by those of a set, without losing an edit that exists only here.</summary>
+internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore store, PoolerAccount? account)
+{
+    /// <summary>The files that the set would replace, although their content is known only to this node.</summary>
+    /// <param name="knownHashes">Content that the set's author has seen.</param>
+    internal IReadOnlyList<string> FindLocalEdits(ConfigSet set, IReadOnlyCollection<string> knownHashes) =>
+        [
+            .. from file in set.Files
+            where directory.ReadFile(file.Key) is { } content && !content.AsSpan().SequenceEqual(file.Value)
+            where IsLocalEdit(file.Key, knownHashes)
+            select directory.GetPath(file.Key),
+        ];
+
+    /// <summary>Installs a version. Returns a line for each local edit of which it kept a copy.</summary>
+    internal IReadOnlyList<string> Install(ConfigVersion version, ConfigSet set, DateTimeOffset now)
+    {
+        List<string> notes = [.. FindLocalEdits(set, []).Select(store.SaveCopy)];
+        Write(set, name =>
+        {
+            if (IsLocalEdit(name, []))
+                notes.Add(store.SaveCopy(directory.GetPath(name)));
+        });
+        store.SetServed(set);
+
+        // This comes last, so that a node that crashes in between installs the version again.
+        store.Installed = new InstalledFiles(
+            version.Number,
+            version.Digest,
+            now,
+            set.HashFiles().ToDictionary(file => directory.GetPath(file.Key), file => file.Value)
+        )
+        {
+            PreviousDigest = version.PreviousDigest,
+        };
+        return notes;
+    }
+
+    /// <summary>Writes all files or none, and removes those that dcp would read in addition.</summary>
+    /// <param name="onRemove">Is called before a file is removed.</param>
+    internal void Write(ConfigSet set, Action<string>? onRemove = null)
+    {
+        ClusterFiles files = new();
+        try
+        {
+            foreach (var (name, content) in set.Files)
+                directory.Write(files, name, content, account);
+
+            // A directory of access rules or of users' certificates may have a file that the set has dropped.
+            var config = ConfigLoader.Load(directory.MainFile).Config;
+            foreach (var name in config is null ? [] : directory.ListFound(config).Except(set.Files.Keys).ToList())
+            {
+                onRemove?.Invoke(name);
+                files.Remove(directory.GetPath(name));
+            }
+        }
+        catch
+        {
+            files.Rollback();
+            throw;
+        }
+    }
+
+    private bool IsLocalEdit(string name, IReadOnlyCollection<string> knownHashes) =>
+        ConfigSet.Hash(directory.ReadFile(name)!) is var hash
+        && !knownHashes.Contains(hash)
+        && store.Installed.Files.GetValueOrDefault(directory.GetPath(name)) != hash;
+}

@@ -1,0 +1,81 @@
+using Dcp.Cluster.Agents;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cluster.Distribution;
+
+/// <summary>
+/// Loads a configuration as dcp would on this node: with this node's program and local files, and under dcp's account.
+/// That takes a process of its own, <c>dcp cluster trial</c>.
+/// </summary>
+internal static class ConfigTrial
+{
+    internal const string Command = "trial";
+    internal const string StagedOption = "--staged";
+
+    // The copy exists only in the process's own mount namespace, where it hides the real directory.
+    private const string OnCopy = """
+        mkdir -p "$2"
+        mount -t tmpfs -o mode=700 tmpfs "$2"
+        cp -a "$1/." "$2"
+        mount --bind "$2" "$1"
+        shift 2
+        exec "$@"
+        """;
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(40);
+
+    /// <summary>Tries the installed files. Null if the account can use them; otherwise the reason.</summary>
+    internal static Task<string?> TryInstalledAsync(PoolerAccount account) =>
+        StartAsync([.. SelfCommand.Arguments, "cluster", Command, account.Name]);
+
+    /// <summary>Tries <see cref="ConfigStore.Staged"/>. Null if dcp could serve it; otherwise the reason.</summary>
+    internal static Task<string?> TryStagedAsync() =>
+        StartAsync([
+            .. (string[])["unshare", "--mount", "--propagation", "private", "sh", "-ec", OnCopy, Command],
+            ConfigDirectory.Default.Root,
+            $"{StatusSnapshot.RunDirectory}/{Command}",
+            .. SelfCommand.Arguments,
+            .. (string[])["cluster", Command, StagedOption],
+        ]);
+
+    /// <summary>The trial's own process. It cannot return to root afterwards.</summary>
+    /// <exception cref="ClusterInputException">The configuration has problems.</exception>
+    internal static void Run(bool isStaged, string? accountName)
+    {
+        var directory = ConfigDirectory.Default;
+        if (isStaged)
+        {
+            var account = PoolerAccount.ReadCurrent();
+            var set = ConfigStore.Default.Staged ?? throw new ClusterException("no configuration is staged");
+            new ConfigInstaller(directory, ConfigStore.Default, account).Write(set);
+            accountName = account?.Name;
+        }
+
+        // As at a start, root creates the socket's directory and lets the account read its files.
+        var (asRoot, _) = PoolerFile.WithSocketDirectory(() => ConfigLoader.Load(directory.MainFile));
+        if (accountName is not null)
+        {
+            if (asRoot is not null && PoolerAccount.Find(accountName) is { } account)
+                directory.Grant(asRoot, account);
+            SystemAccount.SwitchTo(accountName);
+        }
+
+        var file = PoolerFile.Read(directory.MainFile, isForStart: false);
+        if ((file.Problem ?? file.Fault) is { } problem)
+            throw new ClusterInputException(problem);
+        if (isStaged && file.HasNoUsers)
+            throw new ClusterInputException("no user could log in with this configuration");
+        foreach (var path in PoolerAccount.ListInputs(file.Config!).Where(File.Exists))
+            File.OpenRead(path).Dispose();
+    }
+
+    private static async Task<string?> StartAsync(IReadOnlyList<string> command)
+    {
+        var result = await ExternalTool.RunAsync(command, s_timeout).ConfigureAwait(false);
+        return result.Ok ? null : result.ErrorMessage.Replace("dcp: ", "", StringComparison.Ordinal);
+    }
+}

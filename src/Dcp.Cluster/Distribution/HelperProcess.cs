@@ -1,0 +1,83 @@
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Distribution;
+
+/// <summary>
+/// Starts the one process per node that runs <see cref="NodeHelper"/>, and shares its state with the agent.
+/// </summary>
+internal static class HelperProcess
+{
+    internal const string Command = "helper";
+
+    private const string LockFile = $"{StatusSnapshot.RunDirectory}/helper.lock";
+    private const string BehindFile = $"{StatusSnapshot.RunDirectory}/behind";
+
+    private static readonly TimeSpan s_catchUpTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>This node lacks the cluster's version of the configuration.</summary>
+    internal static bool IsBehind
+    {
+        get => File.Exists(BehindFile);
+        set
+        {
+            if (value)
+                File.WriteAllBytes(BehindFile, []);
+            else if (IsBehind)
+                File.Delete(BehindFile);
+        }
+    }
+
+    /// <summary>This process's program has been replaced.</summary>
+    internal static bool IsOutdated =>
+        new FileInfo("/proc/self/exe").LinkTarget?.EndsWith(" (deleted)", StringComparison.Ordinal) == true;
+
+    /// <summary>Null if a helper is running.</summary>
+    internal static FileStream? TryLock()
+    {
+        StatusSnapshot.CreateRunDirectory();
+        try
+        {
+            return new FileStream(LockFile, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Starts the helper unless it is running. Before dcp starts, also waits until the helper has installed the
+    /// cluster's version. A failure here is no failure of dcp: status reports its effects.
+    /// </summary>
+    internal static async Task EnsureRunningAsync(bool isForStart)
+    {
+        try
+        {
+            if (TryLock() is { } unused)
+            {
+                await unused.DisposeAsync().ConfigureAwait(false);
+                await SelfCommand.StartDetachedAsync("cluster", Command).ConfigureAwait(false);
+            }
+
+            if (!isForStart || await ConfigVersion.ReadAsync().ConfigureAwait(false) is not { } version)
+                return;
+            IsBehind = !await Polling
+                .UntilAsync(() => Task.FromResult(!ConfigStore.Default.Installed.IsBehind(version)), s_catchUpTimeout)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
+        {
+            // The next monitor tries again.
+        }
+    }
+
+    /// <summary>Writes to the system log, as Pacemaker does.</summary>
+    internal static async Task LogAsync(string line)
+    {
+        if (ExternalTool.IsInstalled("logger"))
+            await ExternalTool
+                .RunAsync(["logger", "--tag", "dcp-cluster", "--", line], ExternalTool.DefaultTimeout)
+                .ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,32 @@
+using System.Xml.Linq;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Provisioning;
+
+namespace Dcp.Cluster.Distribution;
+
+/// <summary>
+/// Keeps the <see cref="StatusSnapshot"/> current, and runs Pacemaker's tools no more often than needed.
+/// </summary>
+internal sealed class StatusPublisher(TimeProvider clock)
+{
+    /// <summary>The fence history and the quorum device change without a change of the CIB.</summary>
+    private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(10);
+
+    private string? _cibVersion;
+    private long _writtenAt;
+
+    /// <param name="askedAt">A time before Pacemaker was asked for <paramref name="cib"/>.</param>
+    internal async Task PublishAsync(XElement cib, DateTimeOffset askedAt)
+    {
+        var version = string.Join(' ', cib.Attributes());
+        if (version != _cibVersion || clock.GetElapsedTime(_writtenAt) > s_maxAge || !StatusSnapshot.Exists)
+        {
+            var status = await ClusterControl.ReadStatusAsync().ConfigureAwait(false);
+            var findings = await ClusterControl.DiagnoseAsync(ClusterView.Parse(status)).ConfigureAwait(false);
+            new StatusSnapshot(status, findings).Write(PoolerAccount.ReadCurrent(), askedAt);
+            (_cibVersion, _writtenAt) = (version, clock.GetTimestamp());
+        }
+        else
+            StatusSnapshot.Confirm(askedAt);
+    }
+}

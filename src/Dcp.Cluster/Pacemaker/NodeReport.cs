@@ -1,0 +1,85 @@
+using System.Text;
+using Dcp.Server.Config;
+
+namespace Dcp.Cluster.Pacemaker;
+
+/// <summary>
+/// The configuration that a node's running dcp serves, and its problems. This is a node attribute of words such as
+/// <c>/etc/dcp/dcp.ini=3fa91c02</c>, <c>reload:pool_mode</c> and <c>no-users</c>. Unknown words are ignored.
+/// </summary>
+internal sealed record NodeReport
+{
+    /// <summary>Pacemaker logs each value and keeps it in its configuration, so long lists are cut.</summary>
+    private const int MaxDigests = 60;
+    private const int MaxNames = 8;
+    private const string Others = "others";
+
+    private const string ReloadWord = "reload:";
+    private const string RestartWord = "restart:";
+    private const string NoUsersWord = "no-users";
+    private const string BehindWord = "behind";
+    private const string RootWord = "root";
+
+    /// <summary>The digests of files and settings; empty if dcp is too old to report them.</summary>
+    internal IReadOnlyList<(string Name, string Digest)> Digests { get; init; } = [];
+
+    internal IReadOnlyList<string> NeedsReload { get; init; } = [];
+
+    internal IReadOnlyList<string> NeedsRestart { get; init; } = [];
+
+    internal bool HasNoUsers { get; init; }
+
+    /// <summary>The node could not get the cluster's version of the configuration.</summary>
+    internal bool IsBehind { get; init; }
+
+    /// <summary>dcp runs as root, although it has an account of its own.</summary>
+    internal bool RunsAsRoot { get; init; }
+
+    internal static NodeReport Parse(string text)
+    {
+        var words = text.Split(' ');
+        return new NodeReport
+        {
+            Digests =
+            [
+                .. from word in words
+                let parts = word.Split('=')
+                where parts.Length == 2
+                select (Uri.UnescapeDataString(parts[0]), parts[1]),
+            ],
+            NeedsReload = Select(ReloadWord),
+            NeedsRestart = Select(RestartWord),
+            HasNoUsers = words.Contains(NoUsersWord),
+            IsBehind = words.Contains(BehindWord),
+            RunsAsRoot = words.Contains(RootWord),
+        };
+
+        string[] Select(string prefix) =>
+            [
+                .. from word in words
+                where word.StartsWith(prefix, StringComparison.Ordinal)
+                select Uri.UnescapeDataString(word[prefix.Length..]),
+            ];
+    }
+
+    public override string ToString()
+    {
+        List<string> words =
+        [
+            .. Digests.Select(entry => $"{Escape(entry.Name)}={entry.Digest}").Order(StringComparer.Ordinal),
+        ];
+        if (words.Count > MaxDigests)
+        {
+            var rest = ConfigFingerprint.Digest(Encoding.UTF8.GetBytes(string.Concat(words[MaxDigests..])));
+            words = [.. words[..MaxDigests], $"{Others}={rest}"];
+        }
+
+        words.AddRange(NeedsReload.Take(MaxNames).Select(name => ReloadWord + Escape(name)));
+        words.AddRange(NeedsRestart.Take(MaxNames).Select(name => RestartWord + Escape(name)));
+        (bool IsSet, string Word)[] flags = [(HasNoUsers, NoUsersWord), (IsBehind, BehindWord), (RunsAsRoot, RootWord)];
+        words.AddRange(flags.Where(flag => flag.IsSet).Select(flag => flag.Word));
+        return words.Count == 0 ? "-" : string.Join(' ', words);
+    }
+
+    private static string Escape(string name) => string.Join('/', name.Split('/').Select(Uri.EscapeDataString));
+}

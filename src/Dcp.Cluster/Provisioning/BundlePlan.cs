@@ -1,0 +1,77 @@
+using System.Text;
+using Dcp.Cluster.Distribution;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Decides which of a bundle's files <c>join</c> writes. A bundle is a copy from an earlier time, and must not undo
+/// what has happened on the node since.
+/// </summary>
+internal sealed class BundlePlan(ConfigStore store, DateTimeOffset createdAt, bool force)
+{
+    private readonly InstalledFiles _installed = store.Installed;
+    private readonly Dictionary<string, string> _accepted = [];
+    private readonly List<string> _toSave = [];
+    private readonly List<string> _notes = [];
+
+    internal IReadOnlyList<string> Notes => _notes;
+
+    /// <summary>True if the bundle's content is to be used, and false if the node keeps its own.</summary>
+    /// <param name="isOwnedByBundle">All versions of <c>join</c> have written this file.</param>
+    /// <param name="isExample">The present file is that of a package, and was never used in this cluster.</param>
+    /// <exception cref="ClusterInputException">Both the file and the bundle have changed since the last
+    /// join.</exception>
+    internal bool Accept(string path, byte[] content, bool isOwnedByBundle, bool isExample)
+    {
+        var hash = ConfigSet.Hash(content);
+        var present = File.Exists(path) ? ConfigSet.Hash(File.ReadAllBytes(path)) : hash;
+        var recorded = _installed.Files.GetValueOrDefault(path);
+        if (present != hash && !force && !isExample)
+        {
+            var changedAt = present == recorded ? _installed.Time : File.GetLastWriteTimeUtc(path);
+            if (changedAt > createdAt || (recorded is null && !isOwnedByBundle))
+            {
+                _notes.Add(
+                    $"kept {path}, which {(changedAt > createdAt ? "is newer than" : "differs from")} the bundle"
+                );
+                return false;
+            }
+
+            if (recorded is not null && present != recorded)
+                throw new ClusterInputException(
+                    $"{path} was edited on this node, and the bundle does not have that edit; nothing was changed. "
+                        + "Run 'dcp cluster push' here to keep it, or use --force to replace it and keep a copy"
+                );
+        }
+
+        if (present != hash && present != recorded)
+            _toSave.Add(path);
+        _accepted[path] = hash;
+        return true;
+    }
+
+    /// <summary>Keeps a copy of each file that will be replaced, unless <c>join</c> or <c>push</c> wrote it.</summary>
+    internal void SaveCopies() => _notes.AddRange(_toSave.Select(store.SaveCopy));
+
+    /// <summary>Notes what was written, for the next join.</summary>
+    internal void Record()
+    {
+        var installed = store.Installed;
+
+        // A node that has just caught up has newer files than these.
+        if (installed.Version != _installed.Version)
+            return;
+        store.Installed = installed with
+        {
+            Time = force || createdAt > installed.Time ? createdAt : installed.Time,
+            Files = _accepted.UnionBy(installed.Files, file => file.Key).ToDictionary(),
+        };
+    }
+
+    /// <summary>The file has only comments, like a package's list of users.</summary>
+    internal static bool IsBlank(byte[]? content) =>
+        Encoding
+            .UTF8.GetString(content ?? [])
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .All(line => line[0] is ';' or '#');
+}

@@ -1,0 +1,38 @@
+using System.Runtime.InteropServices;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>The user and group of a file. Symbolic links are never followed.</summary>
+internal readonly partial record struct FileOwner(uint UserId, uint GroupId)
+{
+    // AT_FDCWD, AT_SYMLINK_NOFOLLOW and STATX_UID | STATX_GID. Unlike stat, statx has one layout on all processors.
+    private const int WorkingDirectory = -100;
+    private const int NoFollow = 0x100;
+    private const uint OwnerFields = 0x18;
+    private const int StatusWords = 64;
+    private const int UserWord = 5;
+
+    /// <exception cref="IOException">The file is missing.</exception>
+    internal static FileOwner Of(string path)
+    {
+        Span<uint> status = stackalloc uint[StatusWords];
+        return GetStatus(WorkingDirectory, path, NoFollow, OwnerFields, status) == 0
+            ? new FileOwner(status[UserWord], status[UserWord + 1])
+            : throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    /// <exception cref="IOException">The file is missing, or this process may not change it.</exception>
+    internal void Apply(string path)
+    {
+        if (Of(path) != this && ChangeOwner(path, UserId, GroupId) != 0)
+            throw new IOException($"cannot change the owner of {path}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int GetStatus(int directory, string path, int flags, uint fields, Span<uint> status);
+
+    [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int ChangeOwner(string path, uint user, uint group);
+}

@@ -1,0 +1,69 @@
+using System.Xml.Linq;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// Keeps <c>leave</c> from stopping service by accident. A node marks itself when it leaves, so that dissolving a
+/// cluster node by node differs from leaving while another node has failed.
+/// </summary>
+internal static class LeaveCheck
+{
+    private const string Mark = "dcp-left";
+
+    /// <exception cref="ClusterInputException">The VIPs would stop.</exception>
+    internal static async Task CheckAndMarkAsync(bool force)
+    {
+        if (await ClusterView.FindAsync(CancellationToken.None).ConfigureAwait(false) is not { } view)
+            return;
+        var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
+        var quorum = await QuorumView.ReadAsync().ConfigureAwait(false);
+        if (!force && FindProblem(node, view, quorum, await ReadMarkedAsync().ConfigureAwait(false)) is { } problem)
+            throw new ClusterInputException($"leaving would stop all service: {problem}. Use --force to leave anyway");
+        await SetMarkAsync(node, "--update", "true").ConfigureAwait(false);
+    }
+
+    internal static async Task ClearMarkAsync(string node)
+    {
+        if ((await ReadMarkedAsync().ConfigureAwait(false)).Contains(node))
+            await SetMarkAsync(node, "--delete").ConfigureAwait(false);
+    }
+
+    /// <param name="left">The nodes that have left on purpose.</param>
+    internal static string? FindProblem(
+        string node,
+        ClusterView view,
+        QuorumView? quorum,
+        IReadOnlyCollection<string> left
+    )
+    {
+        var others = view
+            .Nodes.Where(other => other.Name != node && (other.Online || !left.Contains(other.Name)))
+            .ToList();
+        if (others.Count == 0 || !view.Resources.Any(found => found is { IsVip: true, Active: true }))
+            return null;
+        if (!others.Any(other => view.CanServe(other.Name)))
+            return "no other node can serve clients";
+        return quorum is not null && quorum.Votes <= quorum.Needed && others.Find(other => !other.Online) is { } down
+            ? $"{down.Name} is offline, so the others would lose quorum"
+            : null;
+    }
+
+    private static async Task<List<string>> ReadMarkedAsync() =>
+        [
+            .. from node in XElement
+                .Parse(
+                    await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "nodes"]).ConfigureAwait(false)
+                )
+                .Elements("node")
+            where node.Descendants("nvpair").Any(pair => (string?)pair.Attribute("name") == Mark)
+            select (string?)node.Attribute("uname") ?? "",
+        ];
+
+    private static Task<ToolResult> SetMarkAsync(string node, params string[] change) =>
+        ExternalTool.RunAsync(
+            ["crm_attribute", "--node", node, "--name", Mark, .. change],
+            ExternalTool.DefaultTimeout
+        );
+}

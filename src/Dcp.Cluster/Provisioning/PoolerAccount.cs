@@ -1,0 +1,121 @@
+using System.Text;
+using Dcp.Cluster.Distribution;
+using Dcp.Cluster.Processes;
+using Dcp.Server.Config;
+using Dcp.Server.Hosting;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// The unprivileged account of a node's dcp. <c>join</c> and <c>restart</c> choose it, after they have checked that it
+/// can do what dcp needs. Until then, a node that an earlier version set up keeps running dcp as root.
+/// </summary>
+internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
+{
+    internal const string Root = "root";
+
+    private const string PackageAccount = "dcp";
+    private const string NameFile = "/etc/corosync/dcp-account";
+    private const string AccessFile = "/etc/corosync/uidgid.d/dcp";
+
+    /// <summary>Null if dcp runs as root.</summary>
+    internal static PoolerAccount? ReadCurrent() =>
+        File.Exists(NameFile) ? Find(File.ReadAllText(NameFile).Trim()) : null;
+
+    /// <summary>Null for root, and if there is no such account.</summary>
+    internal static PoolerAccount? Find(string name)
+    {
+        try
+        {
+            var (user, group) = SystemAccount.Find(name);
+            return user == 0 ? null : new PoolerAccount(name, user, group);
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The account that dcp should use with this configuration; null for root.</summary>
+    internal static PoolerAccount? Choose(DcpConfig config) =>
+        config.Pooler.User is { Length: > 0 } name ? Find(name)
+        : ServiceUnit.IsInstalled ? Find(PackageAccount)
+        : null;
+
+    /// <summary>The files that dcp reads, at a reload or at a login.</summary>
+    internal static IEnumerable<string> ListInputs(DcpConfig config) =>
+        ConfigFiles.ExpandUsers(
+            ConfigFiles
+                .All(config)
+                .Concat(config.Entries.Select(entry => entry.PasswordSource.File).OfType<string>())
+                .Concat(config.Pooler.KrbServerKeyFile is { Length: > 0 } keytab ? [keytab] : [])
+        );
+
+    /// <summary>Chooses the account for dcp's next start. Returns a line for the operator, or null.</summary>
+    /// <param name="isRunning">dcp already runs here, so a change of account could break logins that work.</param>
+    internal static async Task<string?> AdoptAsync(ClusterFiles files, DcpConfig config, bool isRunning)
+    {
+        var current = ReadCurrent();
+        if (Choose(config) is not { } account)
+        {
+            Remove(files);
+            return null;
+        }
+
+        ConfigDirectory.Default.Grant(config, account);
+        if (account == current)
+            return null;
+        var isChosen = config.Pooler.User is { Length: > 0 };
+        var obstacle = (isChosen ? null : ServiceUnit.FindObstacle(config))
+            ?? (isRunning && !isChosen ? FindIdentityUse(config) : null)
+            ?? await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false);
+        if (obstacle is not null)
+            return $"dcp cannot use the account {account.Name}: {obstacle}. To stay with root, set user = {Root}";
+
+        // Corosync does not start if a name in this file is unknown, but accepts any number.
+        files.Write(
+            AccessFile,
+            Encoding.ASCII.GetBytes($"uidgid {{\n    uid: {account.UserId}\n}}\n"),
+            ClusterFiles.Public
+        );
+        files.Write(NameFile, Encoding.UTF8.GetBytes($"{account.Name}\n"), ClusterFiles.Public);
+        return $"from its next start, dcp runs under the account {account.Name}";
+    }
+
+    internal static void Remove(ClusterFiles files)
+    {
+        files.Remove(NameFile);
+        files.Remove(AccessFile);
+    }
+
+    /// <summary>Gives the account its files and access to Corosync, before each start.</summary>
+    internal async Task PrepareStartAsync(DcpConfig config)
+    {
+        ConfigDirectory.Default.Grant(config, this);
+        if (config.Pooler.LogFile is { Length: > 0 } log && Directory.Exists(Path.GetDirectoryName(log)))
+        {
+            // CreateNew and lchown follow no link that the account may have left in a directory of its own.
+            if (!Path.Exists(log))
+                await new FileStream(log, FileMode.CreateNew).DisposeAsync().ConfigureAwait(false);
+            if (!log.StartsWith("/dev/", StringComparison.Ordinal))
+                new FileOwner(UserId, GroupId).Apply(log);
+        }
+
+        // A running Corosync does not read its new file.
+        await ExternalTool
+            .RunAsync(["corosync-cmapctl", "-s", $"uidgid.uid.{UserId}", "u8", "1"], ExternalTool.DefaultTimeout)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Finds a feature whose logins depend on dcp's account, which no check of files would reveal.</summary>
+    private static string? FindIdentityUse(DcpConfig config)
+    {
+        var feature =
+            config.Pooler.AuthType == AuthType.Pam || config.Hba.HasExternalMethods ? "external authentication"
+            : config.Entries.Any(entry => entry.PasswordSource.Command is not null) ? "password_command"
+            : config.Entries.SelectMany(entry => entry.Targets).Any(target => target.IsUnix)
+                ? "a database's Unix socket"
+            : null;
+        return feature is null ? null : $"{feature} may depend on root. If it does not, set user = {PackageAccount}";
+    }
+}

@@ -1,0 +1,119 @@
+using System.Globalization;
+using Dcp.Cluster.Processes;
+using Dcp.Server.Config;
+
+namespace Dcp.Cluster.Provisioning;
+
+/// <summary>
+/// The package's dcp.service. The agent starts dcp through it, so that dcp has the same restrictions, drop-ins, journal
+/// and <c>systemctl reload</c> as outside a cluster.
+/// </summary>
+internal static class ServiceUnit
+{
+    private const string Name = "dcp.service";
+    private const string DropIn = $"/run/systemd/system/{Name}.d/50-pacemaker.conf";
+
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
+    private static readonly string[] s_unitRoots = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"];
+    private static readonly string[] s_runtimeDirectories = ["/run/dcp", "/var/run/dcp"];
+
+    /// <summary>ProtectHome and PrivateTmp hide these.</summary>
+    private static readonly string[] s_hidden = ["/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"];
+
+    internal static bool IsInstalled =>
+        ClusterDaemons.HasSystemd && s_unitRoots.Any(root => File.Exists($"{root}/systemd/system/{Name}"));
+
+    /// <summary>The reason why dcp would not work within the unit's restrictions; null if it would.</summary>
+    internal static string? FindObstacle(DcpConfig config)
+    {
+        var settings = config.Pooler;
+        if (!IsRuntimeDirectory(settings.UnixSocketDir))
+            return $"unix_socket_dir must be {s_runtimeDirectories[0]}";
+        if (settings.PidFile.Length > 0 && !IsRuntimeDirectory(Path.GetDirectoryName(settings.PidFile) ?? ""))
+            return $"pidfile must be in {s_runtimeDirectories[0]}";
+        var hidden = PoolerAccount
+            .ListInputs(config)
+            .Concat(
+                config.Entries.SelectMany(entry => entry.Targets).Where(at => at.IsUnix).Select(at => at.SocketPath)
+            )
+            .Concat([settings.LogFile, .. SelfCommand.Arguments])
+            .FirstOrDefault(path => s_hidden.Any(directory => path.StartsWith(directory, StringComparison.Ordinal)));
+        return hidden is null ? null : $"{Name} cannot access {hidden}";
+    }
+
+    /// <summary>Starts the supervisor, in place of a dcp that systemd started by itself.</summary>
+    /// <returns>The supervisor's process id; 0 if it has already ended.</returns>
+    internal static async Task<int> StartAsync(DcpConfig config, string path, PoolerAccount account)
+    {
+        var text = CreateDropIn(SelfCommand.Arguments, path, account.Name, config.Pooler.LogFile);
+        ClusterFiles files = new();
+        files.Write(DropIn, System.Text.Encoding.UTF8.GetBytes(text), ClusterFiles.Public);
+        if (files.Changed.Count > 0 || await ShowAsync("NeedDaemonReload").ConfigureAwait(false) == "yes")
+            await RunAsync("daemon-reload").ConfigureAwait(false);
+        await RunAsync("restart", Name).ConfigureAwait(false);
+        return int.Parse(await ShowAsync("MainPID").ConfigureAwait(false), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Stops a dcp that systemd started by itself, and that would hold the port.</summary>
+    internal static Task StopAsync() => IsInstalled ? RunAsync("stop", Name) : Task.CompletedTask;
+
+    /// <summary>Leaves the start at boot to Pacemaker. A running dcp continues until Pacemaker replaces it.</summary>
+    internal static async Task DisableAsync()
+    {
+        if (!IsInstalled)
+            return;
+        await RunAsync("disable", Name).ConfigureAwait(false);
+        await ExternalTool.RunAsync(["systemctl", "disable", "--now", "dcp.socket"], s_timeout).ConfigureAwait(false);
+    }
+
+    /// <summary>Makes the unit that of a host outside a cluster again.</summary>
+    internal static async Task ReleaseAsync()
+    {
+        if (!File.Exists(DropIn))
+            return;
+        File.Delete(DropIn);
+        await RunAsync("daemon-reload").ConfigureAwait(false);
+    }
+
+    /// <summary>At shutdown, Before= lets Pacemaker drain the VIPs while dcp is still running.</summary>
+    internal static string CreateDropIn(IEnumerable<string> program, string path, string account, string logFile)
+    {
+        var dcp = string.Join(' ', program.Select(Quote));
+        var logDirectory = Path.GetDirectoryName(logFile) is ['/', ..] directory ? $"-{directory}" : "-/var/log/dcp";
+        return $"""
+            # Written by ocf:dcp:pooler. Pacemaker starts and stops this service.
+            [Unit]
+            Before=pacemaker.service
+            StartLimitIntervalSec=0
+
+            [Service]
+            Type=simple
+            Restart=no
+            TimeoutStopSec=10
+            User={account}
+            ReadWritePaths={Quote(logDirectory)}
+            ExecStart=
+            ExecStart={dcp} supervise {Quote(path)}
+            ExecReload=
+            ExecReload={dcp} check --reload {Quote(path)}
+            ExecReload=/bin/sh -c "kill -HUP $MAINPID"
+
+            """;
+    }
+
+    private static string Quote(string word) =>
+        $"\"{word.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("%", "%%", StringComparison.Ordinal)}\"";
+
+    private static bool IsRuntimeDirectory(string path) => s_runtimeDirectories.Contains(path.TrimEnd('/'));
+
+    private static async Task<string> ShowAsync(string property) =>
+        (await RunAsync("show", "--value", "--property", property, Name).ConfigureAwait(false)).Trim();
+
+    private static async Task<string> RunAsync(params string[] arguments)
+    {
+        var result = await ExternalTool.RunAsync(["systemctl", .. arguments], s_timeout).ConfigureAwait(false);
+        return result.Ok
+            ? result.Output
+            : throw new ClusterException($"systemctl {arguments[0]}: {result.ErrorMessage}");
+    }
+}

@@ -1,0 +1,54 @@
+using System.Security.Cryptography;
+using System.Text;
+using Dcp.Server.Config.Schema;
+
+namespace Dcp.Server.Config;
+
+/// <summary>
+/// Short digests of a configuration's files and settings. They show what differs between two nodes, or between a
+/// running dcp and its files, without showing the content.
+/// </summary>
+internal static class ConfigFingerprint
+{
+    internal const string FileKind = "file";
+    internal const string SettingKind = "setting";
+
+    /// <summary>The kind of the entry that says whether any user can log in.</summary>
+    internal const string UsersKind = "users";
+    internal const string NoUsers = "none";
+
+    private const int DigestLength = 8;
+
+    /// <summary>Reads the files as they are now.</summary>
+    internal static IReadOnlyDictionary<string, string> ReadFiles(DcpConfig config) =>
+        ConfigFiles
+            .ExpandUsers(ConfigFiles.All(config))
+            .Where(path => !Directory.Exists(path))
+            .ToDictionary(path => path, Read);
+
+    /// <summary>The settings that a file or SET has changed from their default.</summary>
+    internal static IReadOnlyDictionary<string, string> GetSettings(DcpConfig config) =>
+        SettingsTable
+            .All.Where(setting => config.SettingPositions.ContainsKey(setting.Name))
+            .Where(setting => setting.Format(config.Pooler) != setting.Format(SettingsTable.Defaults))
+            .ToDictionary(
+                setting => setting.Name,
+                setting => Digest(Encoding.UTF8.GetBytes(setting.Format(config.Pooler) ?? ""))
+            );
+
+    internal static string Digest(ReadOnlySpan<byte> content) =>
+        Convert.ToHexStringLower(SHA256.HashData(content))[..DigestLength];
+
+    private static string Read(string path)
+    {
+        try
+        {
+            // A pipe has no length, and reading it again would block.
+            return Digest(new FileInfo(path).Length > 0 ? File.ReadAllBytes(path) : []);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return "unreadable";
+        }
+    }
+}

@@ -1,0 +1,269 @@
+using System.Text;
+using Dcp.Cluster;
+using Dcp.Cluster.Agents;
+using Dcp.Cluster.Distribution;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Cluster.Provisioning;
+using Dcp.Server.Config;
+using Dcp.Tests.Conventions;
+
+namespace Dcp.Tests.Cluster;
+
+/// <summary>The files of one node, as <c>push</c> and <c>join</c> read and replace them.</summary>
+public sealed class DistributionTests : IDisposable
+{
+    private static readonly DateTimeOffset s_noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
+
+    private readonly string _root = Directory.CreateTempSubdirectory("dcp-files-").FullName;
+    private readonly ConfigDirectory _directory;
+    private readonly ConfigStore _store;
+    private readonly ConfigInstaller _installer;
+
+    public DistributionTests()
+    {
+        _directory = new ConfigDirectory(Directory.CreateDirectory($"{_root}/etc").FullName);
+        _store = new ConfigStore($"{_root}/store");
+        _installer = new ConfigInstaller(_directory, _store, null);
+        Write("users", "\"app\" \"old\"\n");
+        Write("dcp.ini", $"[databases]\napp = host=db\n[pgbouncer]\nauth_file = {_root}/etc/users\n");
+    }
+
+    private DcpConfig Config => ConfigLoader.Load(_directory.MainFile).Config!;
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public void Links_and_files_elsewhere_belong_to_one_node()
+    {
+        File.WriteAllText($"{_root}/local.ini", "");
+        File.CreateSymbolicLink($"{_root}/etc/link.ini", $"{_root}/local.ini");
+        Write("unused.ini", "");
+        File.AppendAllText(_directory.MainFile, $"%include {_root}/local.ini\n%include {_root}/etc/link.ini\n");
+
+        Assert.Equal(["dcp.ini", "users"], _directory.Read(Config).Files.Keys.Order());
+        Assert.Equal(2, _directory.ListLocal(Config).Count());
+    }
+
+    [Theory]
+    [InlineData("../outside")]
+    [InlineData("a/../../outside")]
+    [InlineData("/outside")]
+    public void A_set_with_a_name_outside_the_directory_writes_nothing(string name)
+    {
+        Assert.Throws<ClusterInputException>(() => _installer.Write(Set(("users", "new"), (name, ""))));
+
+        Assert.Equal("\"app\" \"old\"\n", Read("users"));
+        Assert.False(File.Exists($"{_root}/outside"));
+    }
+
+    [Fact]
+    public void An_edit_that_only_this_node_has_is_reported_and_kept_as_a_copy()
+    {
+        var first = _directory.Read(Config);
+        Assert.Empty(Install(1, first));
+        var second = Set(("dcp.ini", Read("dcp.ini")), ("users", "\"app\" \"new\"\n"));
+        Assert.Empty(_installer.FindLocalEdits(second, []));
+
+        Write("users", "\"mine\" \"x\"\n");
+        Assert.Equal([$"{_root}/etc/users"], _installer.FindLocalEdits(second, _store.ListKnownHashes()));
+        Assert.Empty(_installer.FindLocalEdits(second, [.. _directory.Read(Config).HashFiles().Values]));
+
+        var note = Assert.Single(Install(2, second));
+        Assert.Equal("\"mine\" \"x\"\n", File.ReadAllText(note.Split(' ')[^1]));
+        Assert.Equal(second.Digest, _directory.Read(Config).Digest);
+        Assert.Equal(ClusterFiles.OwnerOnly, File.GetUnixFileMode($"{_root}/etc/users"));
+        Assert.Equal(first.Digest, _store.Find(first.Digest)?.Digest);
+    }
+
+    [Fact]
+    public void A_rule_file_that_a_version_drops_is_removed_from_its_directory()
+    {
+        File.AppendAllText(_directory.MainFile, $"auth_type = hba\nauth_hba_file = {_root}/etc/hba\n");
+        Write("hba", "include_dir rules\n");
+        Write("rules/a.conf", "host all app all scram-sha-256\n");
+        var without = _directory.Read(Config);
+        Write("rules/b.conf", "host all all all trust\n");
+        Install(1, _directory.Read(Config));
+
+        Assert.Empty(Install(2, without));
+
+        Assert.False(File.Exists($"{_root}/etc/rules/b.conf"));
+    }
+
+    [Fact]
+    public void Many_reloads_do_not_displace_the_version_that_a_rollback_needs()
+    {
+        var previous = _directory.Read(Config);
+        _store.SetServed(previous);
+        _installer.Install(
+            new ConfigVersion(1, Set(("users", "")).Digest, previous.Digest),
+            Set(("users", "")),
+            s_noon
+        );
+
+        for (var i = 0; i < 15; i++)
+            _store.SetServed(Set(("users", $"{i}")));
+
+        Assert.NotNull(_store.Find(previous.Digest));
+        Assert.InRange(Directory.GetFiles($"{_root}/store", "*.set").Length, 10, 12);
+    }
+
+    [Theory]
+    [InlineData("3 aa -", false)]
+    [InlineData("4 bb aa pending", true)]
+    [InlineData("3 bb aa", true)]
+    [InlineData("2 bb aa", false)]
+    public void A_node_follows_the_clusters_version_but_never_back(string text, bool isBehind)
+    {
+        var version = ConfigVersion.Parse(text)!;
+
+        Assert.Equal(text, version.ToString());
+        Assert.Equal(isBehind, (InstalledFiles.None with { Version = 3, Digest = "aa" }).IsBehind(version));
+    }
+
+    /// <summary>The times are hours after the bundle was made.</summary>
+    [Theory]
+    [InlineData(null, 1, "kept")]
+    [InlineData(null, -1, "saved")]
+    [InlineData(-2, null, "written")]
+    [InlineData(1, null, "kept")]
+    [InlineData(-2, 1, "kept")]
+    [InlineData(-2, -1, "refused")]
+    public void A_bundle_undoes_nothing_that_has_happened_since(int? joinedAt, int? editedAt, string expected)
+    {
+        var path = _directory.MainFile;
+        if (joinedAt is { } joined)
+        {
+            BundlePlan earlier = new(_store, s_noon.AddHours(joined), force: false);
+            earlier.Accept(path, File.ReadAllBytes(path), isOwnedByBundle: true, isExample: false);
+            earlier.Record();
+        }
+
+        if (editedAt is { } edited)
+        {
+            File.AppendAllText(path, "; edited\n");
+            File.SetLastWriteTimeUtc(path, s_noon.AddHours(edited).UtcDateTime);
+        }
+
+        Assert.Equal(expected, Join(force: false));
+        Assert.Equal(editedAt is null ? "written" : "saved", Join(force: true));
+
+        string Join(bool force)
+        {
+            BundlePlan plan = new(_store, s_noon, force);
+            try
+            {
+                plan.Accept(path, [], isOwnedByBundle: true, isExample: false);
+                plan.SaveCopies();
+                return plan.Notes.SingleOrDefault()?.Split(' ')[0] ?? "written";
+            }
+            catch (ClusterInputException)
+            {
+                return "refused";
+            }
+        }
+    }
+
+    [Fact]
+    public void A_bundle_leaves_users_that_came_by_other_means() =>
+        Assert.False(
+            new BundlePlan(_store, DateTimeOffset.MaxValue, force: false).Accept($"{_root}/etc/users", [], false, false)
+        );
+
+    [Fact]
+    public void A_running_dcp_is_compared_with_its_files()
+    {
+        ServedConfig served = new(ConfigFingerprint.ReadFiles(Config), ConfigFingerprint.GetSettings(Config), false);
+        Assert.Empty(served.ListNeedingReload(Config));
+
+        Write("users", "\"app\" \"new\"\n");
+        File.AppendAllText(_directory.MainFile, "listen_port = 7000\nmax_client_conn = 5\ndefault_pool_size = 20\n");
+
+        Assert.Equal([_directory.MainFile, $"{_root}/etc/users", "max_client_conn"], served.ListNeedingReload(Config));
+        Assert.Equal(["listen_port"], served.ListNeedingRestart(Config));
+    }
+
+    [Fact]
+    public void A_long_report_stays_short_and_still_differs()
+    {
+        static NodeReport Create(string last) =>
+            NodeReport.Parse(
+                $"{new NodeReport { Digests = [.. Enumerable.Range(0, 900).Select(i => ($"/a {i}", i == 899 ? last : "1"))] }}"
+            );
+
+        Assert.Equal(61, Create("1").Digests.Count);
+        Assert.NotEqual(Create("1").Digests, Create("2").Digests);
+    }
+
+    [Theory]
+    [InlineData(
+        "[pgbouncer]\npool_mode = session",
+        "[pgbouncer]\npool_mode = transaction",
+        "- [pgbouncer] pool_mode = session|+ [pgbouncer] pool_mode = transaction"
+    )]
+    [InlineData("\"a\" \"s3cret\"\n\"b\" \"x\"", "\"a\" \"s3cret2\"", "- user \"b\"|~ user \"a\"")]
+    [InlineData("", "[databases]\na = password = 's3 ''cret' host=x", "+ [databases] a = password = ******** host=x")]
+    [InlineData("", "[databases]\na = postgresql://u:s3cret@h/d", "+ [databases] a = postgresql://u:********@h/d")]
+    [InlineData("", "[cluster]\nfence a = fence_x passwd=s3cret", "+ [cluster] fence a = fence_x passwd=********")]
+    [InlineData("", "[pgbouncer]\nauth_ldap_options = s3cret", "+ [pgbouncer] auth_ldap_options = ********")]
+    [InlineData("", "[web]\ntoken a = s3cret", "+ [web] token a = ********")]
+    [InlineData(
+        "",
+        "host all all all ldap ldapbindpasswd=\"s3 cret\"",
+        "+ host all all all ldap ldapbindpasswd=********"
+    )]
+    [InlineData("s3cret", "czNjcmV0==", "")]
+    [InlineData("", "-----BEGIN PRIVATE KEY-----\ns3cret", "")]
+    public void Changes_are_shown_without_secrets(string before, string after, string expected) =>
+        Assert.Equal(
+            expected,
+            string.Join(
+                '|',
+                ConfigDiff.Describe(Set(("a", before)), Set(("a", after))).Skip(1).Select(line => line.Trim())
+            )
+        );
+
+    [Theory]
+    [InlineData("unix_socket_dir = /run/dcp/", "cannot access")]
+    [InlineData("unix_socket_dir = /run", "unix_socket_dir must be /run/dcp")]
+    [InlineData("unix_socket_dir = /run/dcp\npidfile = /run/dcp.pid", "pidfile must be in /run/dcp")]
+    public void A_configuration_that_the_unit_would_break_is_noticed(string settings, string obstacle)
+    {
+        var text = $"[databases]\napp = host=db\n[pgbouncer]\nlogfile = /tmp/dcp.log\n{settings}";
+
+        Assert.Contains(
+            obstacle,
+            ServiceUnit.FindObstacle(ConfigLoader.LoadText(text, "/etc/dcp/dcp.ini").Config!),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void The_manuals_cluster_starts_from_the_packaged_settings()
+    {
+        var example = Sample
+            .Parse("", Repository.Read("docs/high-availability.md"))
+            .First(sample => sample.Language == "ini");
+        var packaged = Repository
+            .Read("packaging/files/dcp.ini")
+            .Replace("@CONF@", "/etc/dcp", StringComparison.Ordinal)
+            .Split('\n')
+            .Where(line => line is [>= 'a' and <= 'z', ..]);
+
+        Assert.Equal(["listen_addr = localhost"], packaged.Except(example.Text.Split('\n')));
+    }
+
+    private IReadOnlyList<string> Install(int number, ConfigSet set) =>
+        _installer.Install(new ConfigVersion(number, set.Digest, null), set, s_noon);
+
+    private static ConfigSet Set(params (string Name, string Text)[] files) =>
+        new(files.ToDictionary(file => file.Name, file => Encoding.UTF8.GetBytes(file.Text)));
+
+    private string Read(string name) => File.ReadAllText(_directory.GetPath(name));
+
+    private void Write(string name, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(_directory.GetPath(name))!);
+        File.WriteAllText(_directory.GetPath(name), text);
+    }
+}
