@@ -4,8 +4,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Packaging;
 
 /// <summary>
-/// A whole Debian host with systemd, PostgreSQL and PgBouncer, without a network. A test's changes are removed with it.
-/// It ends with the test process, even if that is killed.
+/// A whole Debian host with systemd, PostgreSQL and PgBouncer, without a network until it is plugged in. A test's
+/// changes are removed with it. It ends with the test process, even if that is killed.
 /// </summary>
 internal sealed class DebianHost : IAsyncDisposable
 {
@@ -45,6 +45,10 @@ internal sealed class DebianHost : IAsyncDisposable
         Assert.True(output is ['u', 'p', ' ', ..], $"the host did not start: {output}");
         return new DebianHost(process, output[3..]);
     }
+
+    /// <summary>Connects this host to a network that exists only within another host, or within itself.</summary>
+    internal async Task PlugAsync(DebianHost network, string address) =>
+        (await Tool.RunAsync(s_script, ["plug", _directory, network._directory, address])).EnsureSuccess();
 
     /// <summary>Runs a Bash script as root, and returns its output without the last line's end.</summary>
     internal async Task<string> RunAsync(string script) =>

@@ -25,8 +25,6 @@ public sealed class DebianPackageTests
         grep -q 1 /run/answers && rm /run/stay && ! grep -v 1 /run/answers
         """;
 
-    private static readonly Lazy<Task<string[]>> s_packages = new(BuildPackagesAsync);
-
     [Theory]
     [InlineData("bookworm")]
     [InlineData("trixie")]
@@ -123,12 +121,12 @@ public sealed class DebianPackageTests
 
     private static async Task<DebianHost> StartAsync(string release)
     {
-        var packages = await s_packages.Value;
+        var (server, tools) = (await DebianPackages.FindAsync("dcp"), await DebianPackages.FindAsync("dcp-tools"));
         var host = await DebianHost.StartAsync(release);
         try
         {
-            await host.CopyAsync(packages.Single(file => !file.Contains("tools", StringComparison.Ordinal)), Package);
-            await host.CopyAsync(packages.Single(file => file.Contains("tools", StringComparison.Ordinal)), Tools);
+            await host.CopyAsync(server, Package);
+            await host.CopyAsync(tools, Tools);
             // By this role the clients of the tests log in.
             await host.RunAsync("runuser -u postgres -- psql -qc \"create role app login password 'secret'\"");
             return host;
@@ -138,13 +136,5 @@ public sealed class DebianPackageTests
             await host.DisposeAsync();
             throw;
         }
-    }
-
-    private static async Task<string[]> BuildPackagesAsync()
-    {
-        (
-            await Tool.RunAsync(Path.Combine(DcpBinary.Root, "package"), ["deb"], TimeSpan.FromMinutes(30))
-        ).EnsureSuccess();
-        return Directory.GetFiles(Path.Combine(DcpBinary.Root, "artifacts", "packages"), "dcp*.deb");
     }
 }

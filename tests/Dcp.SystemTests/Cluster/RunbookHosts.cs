@@ -1,0 +1,144 @@
+using Dcp.SystemTests.Packaging;
+using Dcp.SystemTests.Support;
+using Dcp.Tests.Conventions;
+
+namespace Dcp.SystemTests.Cluster;
+
+/// <summary>
+/// The manual's hosts with their names and addresses, and a database host that also runs the clients.
+/// </summary>
+internal sealed class RunbookHosts : IAsyncDisposable
+{
+    internal const string Vip = "10.0.0.250";
+
+    /// <summary>The operator's working directory on each node.</summary>
+    internal const string WorkDirectory = "/srv";
+
+    private const string Release = "bookworm-cluster";
+
+    private const string PrepareDatabase = """
+        echo "listen_addresses = '*'" >>/etc/postgresql/15/main/postgresql.conf
+        echo 'host all all all scram-sha-256' >>/etc/postgresql/15/main/pg_hba.conf
+        systemctl restart postgresql@15-main
+        runuser -u postgres -- psql -qc "create role app login password 'secret'" \
+            -c "create role reports login password 'old'" -c 'create database app owner app'
+        ssh-keygen -q -t ed25519 -N '' -f ~/key
+        """;
+
+    /// <summary>The editor runs the script that the test has left for its file.</summary>
+    private const string PrepareNode = """
+        mkdir -p -m 700 ~/.ssh /srv/edits
+        printf '%s\n' "$key" >~/.ssh/id_ed25519
+        chmod 600 ~/.ssh/id_ed25519
+        ssh-keygen -y -f ~/.ssh/id_ed25519 >~/.ssh/authorized_keys
+        echo 'APT::Get::Assume-Yes "true";' >/etc/apt/apt.conf.d/99yes
+        echo 'StrictHostKeyChecking accept-new' >~/.ssh/config
+        printf '10.0.0.%s ha%s\n' 1 1 2 2 3 3 >>/etc/hosts
+        printf '#!/bin/sh\nexec bash -e "/srv/edits/${1##*/}" "$1"\n' >/usr/local/bin/editor
+        chmod 755 /usr/local/bin/editor /usr/sbin/fence_ipmilan
+        """;
+
+    private readonly Dictionary<int, DebianHost> _nodes = [];
+
+    private RunbookHosts(DebianHost database) => Database = database;
+
+    internal DebianHost Database { get; }
+
+    /// <summary>The node haN.</summary>
+    internal DebianHost this[int node] => _nodes[node];
+
+    /// <summary>The manual's dcp.ini, with timeouts for a busy test machine.</summary>
+    internal static string Example =>
+        Sample.Parse("", Read("high-availability.md")).First(sample => sample.Language == "ini").Text + "token = 20s\n";
+
+    internal static async Task<RunbookHosts> StartAsync()
+    {
+        await DebianPackages.FindAsync("dcp");
+        RunbookHosts hosts = new(await DebianHost.StartAsync(Release));
+        try
+        {
+            await hosts.Database.RunAsync("systemctl disable --now pacemaker corosync pgbouncer");
+            await hosts.Database.PlugAsync(hosts.Database, "10.0.0.11/24");
+            await hosts.Database.RunAsync($"set -e\n{PrepareDatabase}");
+            await hosts.BootAsync(1);
+            await hosts.BootAsync(2);
+            return hosts;
+        }
+        catch
+        {
+            await hosts.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Starts a new host. dcp's package is in <see cref="WorkDirectory"/>, but not installed.</summary>
+    internal async Task BootAsync(int node)
+    {
+        var host = _nodes[node] = await DebianHost.StartAsync(Release);
+        await host.RunAsync($"hostname ha{node}; systemctl disable --now pgbouncer postgresql postgresql@15-main");
+        await host.CopyAsync(await DebianPackages.FindAsync("dcp"), $"{WorkDirectory}/dcp_new.deb");
+        await host.CopyAsync(
+            Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Cluster", "fence-stand-in"),
+            "/usr/sbin/fence_ipmilan"
+        );
+        await host.RunAsync($"set -e\nkey='{await Database.RunAsync("cat ~/key")}'\n{PrepareNode}");
+        await host.PlugAsync(Database, $"10.0.0.{node}/24");
+    }
+
+    internal async Task CutPowerAsync(int node)
+    {
+        await _nodes[node].DisposeAsync();
+        _nodes.Remove(node);
+    }
+
+    /// <summary>Prepares what the editor does to a file, whose path is $1.</summary>
+    internal Task PlanEditAsync(int node, string file, string script) =>
+        this[node].RunAsync($"cat >/srv/edits/{file} <<'END OF EDIT'\n{script}\nEND OF EDIT");
+
+    /// <summary>Runs a block of commands under a heading of the runbook, and returns its output.</summary>
+    internal async Task<string> FollowAsync(int node, string heading, int block = 0)
+    {
+        var section = Read("cluster-runbook.md")
+            .Split("\n## ")
+            .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
+        var commands = Sample.Parse("", section).Where(sample => sample.Language == "sh").ElementAt(block).Text;
+
+        // An operator repeats status while the cluster is starting, as WaitUntilHealthyAsync does.
+        commands = commands.Replace("dcp cluster status", "dcp cluster status || [ $? = 4 ]", StringComparison.Ordinal);
+        var output = await this[node].RunAsync($"set -e; cd {WorkDirectory}; exec </dev/null 2>&1\n{commands}");
+        TestContext.Current.TestOutputHelper?.WriteLine($"== {heading} on ha{node}\n{output}");
+        return output;
+    }
+
+    internal Task WaitUntilHealthyAsync() => WaitForStatusAsync(1, status => status.ExitCode == 0);
+
+    internal Task WaitForProblemAsync(int node, string text) =>
+        WaitForStatusAsync(node, status => status.Output.Contains($"PROBLEM: {text}", StringComparison.Ordinal));
+
+    /// <summary>Logs in through an address, and returns the answer or the error.</summary>
+    internal async Task<string> QueryAsync(string address, string user, string password)
+    {
+        var result = await Database.TryAsync(
+            $"PGPASSWORD={password} psql -h {address} -p 6432 -U {user} -Atc 'select 1' app"
+        );
+        return (result.Output + result.Error).Trim();
+    }
+
+    /// <summary>The logs end with their hosts, so the lines that explain a failure go to the test's output.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var (node, host) in _nodes)
+        {
+            var log = await host.TryAsync("journalctl | grep -E 'error|warning|dcp-cluster|Fence|ERROR' | tail -n 40");
+            TestContext.Current.TestOutputHelper?.WriteLine($"== Log of ha{node}\n{log.Output}");
+        }
+
+        foreach (var host in _nodes.Values.Append(Database))
+            await host.DisposeAsync();
+    }
+
+    private Task<ToolResult> WaitForStatusAsync(int node, Predicate<ToolResult> condition) =>
+        Eventually.MatchAsync(() => this[node].TryAsync("dcp cluster status"), condition, seconds: 180);
+
+    private static string Read(string page) => File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", page));
+}
