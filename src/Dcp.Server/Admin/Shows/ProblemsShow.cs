@@ -8,7 +8,7 @@ internal sealed class ProblemsShow()
         "PROBLEMS",
         "kind = log, listen, dns, database, files, hosts, config, password, state or audit; or a "
             + "[cause of slowness](troubleshooting.md#why-is-my-application-slow): login, pool, busy, transaction, "
-            + "lock, pinned or overload",
+            + "lock, pinned, overload or wait",
         "subject = the file, address, name, database or pool",
         "since = start time",
         "until = end time; NULL if ongoing",
