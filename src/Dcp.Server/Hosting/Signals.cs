@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Dcp.Server.Admin;
 
 namespace Dcp.Server.Hosting;
@@ -30,11 +31,12 @@ internal sealed class Signals : IDisposable
             ServiceManager.NotifyReady();
         });
         Register(PosixSignal.SIGTERM, () =>
-            End("SIGTERM", "waiting for all clients disconnect", ShutdownMode.WaitForClients)
-        );
-        Register(PosixSignal.SIGINT, () =>
-            End("SIGINT", "waiting for all servers connections to be released", ShutdownMode.WaitForServers)
-        );
+        {
+            // SIGTERM is the image's stop signal. Only deployments of PgBouncer expect it to wait for idle clients.
+            var isContainerStop = pooler.Host.Registry.Config is { IsInContainer: true, ReplacesPgBouncerImage: false };
+            End("SIGTERM", isContainerStop ? ShutdownMode.WaitForServers : ShutdownMode.WaitForClients);
+        });
+        Register(PosixSignal.SIGINT, () => End("SIGINT", ShutdownMode.WaitForServers));
         Register(PosixSignal.SIGQUIT, () =>
         {
             pooler.Log.Note("got SIGQUIT, fast exit");
@@ -70,8 +72,12 @@ internal sealed class Signals : IDisposable
             }
         });
 
-        void End(string signal, string description, ShutdownMode mode)
+        void End(string signal, ShutdownMode mode)
         {
+            var description =
+                mode == ShutdownMode.WaitForClients
+                    ? "waiting for all clients disconnect"
+                    : "waiting for all servers connections to be released";
             pooler.Log.Note(
                 pooler.IsShuttingDown
                     ? $"got {signal} while shutting down, fast exit"
@@ -82,13 +88,32 @@ internal sealed class Signals : IDisposable
     }
 
     /// <summary>Begins to handle signals, because the pooler has started.</summary>
-    internal void Begin() => _started.TrySetResult(true);
+    internal void Begin()
+    {
+        if (_pooler.Host.Registry.Config.ReplacesPgBouncerImage)
+            RenameProcess("pgbouncer");
+        _started.TrySetResult(true);
+    }
 
     public void Dispose()
     {
         _started.TrySetResult(false);
         foreach (var registration in _registrations)
             registration.Dispose();
+    }
+
+    /// <summary>Hooks such as <c>killall -INT pgbouncer</c> find the process by its name.</summary>
+    private void RenameProcess(string name)
+    {
+        try
+        {
+            using FileStream file = new("/proc/self/comm", FileMode.Open, FileAccess.Write);
+            file.Write(Encoding.ASCII.GetBytes(name));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _pooler.Log.Note($"could not set the process name to {name}: {e.Message}");
+        }
     }
 
     private void Register(PosixSignal signal, Action handler) =>

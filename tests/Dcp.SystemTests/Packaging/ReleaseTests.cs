@@ -88,7 +88,7 @@ public sealed class ReleaseTests
         ).EnsureSuccess();
 
         var records = string.Concat(Directory.GetFiles(root["var/lib/dpkg/status.d"]).Select(File.ReadAllText));
-        Assert.All(["libc6", "libssl3", "dash"], name =>
+        Assert.All(["libc6", "libssl3", "dash", "busybox", "libpq5"], name =>
             Assert.Contains($"Package: {name}", records, StringComparison.Ordinal)
         );
         Assert.True(File.Exists(root["etc/os-release"]));

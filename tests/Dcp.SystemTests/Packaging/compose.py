@@ -54,9 +54,14 @@ def describe(service):
         ignored = re.findall(r"^(\w+): warning: this variable is ignored", container.log, re.MULTILINE)
         text = f"healthy; {' and '.join(ports)} serve in {mode} pooling" + "".join(f"; ignored {name}" for name in ignored)
     assert "secret" not in container.log, container.log
-    container.process.send_signal(getattr(signal, sandbox.IMAGE["StopSignal"]))
+    if "x-hook" in service:
+        hook = container.execute(*(word.replace("$PID", str(container.process.pid)) for word in service["x-hook"]))
+        assert (hook.returncode, hook.stderr) == (0, ""), hook
+    else:
+        container.process.send_signal(getattr(signal, sandbox.IMAGE["StopSignal"]))
     assert container.process.wait() == 0, container.log
-    return text
+    stop = re.search(r"got (\w+), shutting down, waiting for all (\w+)", container.log)
+    return f"{text}; {stop[1]} waits for {stop[2]}"
 
 
 sandbox.start()

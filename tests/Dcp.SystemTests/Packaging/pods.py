@@ -114,7 +114,7 @@ def start_service():
     sandbox.run("haproxy", "-D", "-f", sandbox.SCRATCH / "haproxy.cfg")
 
 
-sandbox.start()
+sandbox.start("--slim")
 start_service()
 certificate = sandbox.CERTIFICATE.read_text()
 OWN_SECRETS = {"dcp-tls": {"tls.crt": certificate, "tls.key": sandbox.KEY.read_text()}, "postgres-ca": {"ca.crt": certificate}}

@@ -67,7 +67,7 @@ def isolate():
         ip address add {DATABASE}/24 dev pods""")
 
 
-def start():
+def start(*image_options):
     """Also makes the image's files, and a PostgreSQL with the superuser app and the user anna."""
     isolate()
     (SCRATCH / "data").mkdir()
@@ -83,7 +83,7 @@ def start():
     with connect("127.0.0.1", dbname="postgres") as database:
         for statement in ("alter role app password 'secret'", "create role anna login password 'secret'", "create database app"):
             database.execute(statement)
-    run(REPOSITORY / "packaging/image/root", PROGRAM, SCRATCH / "image")
+    run(REPOSITORY / "packaging/image/root", *image_options, PROGRAM, SCRATCH / "image")
     if not IS_NATIVE:
         shutil.copytree(PROGRAM.parent, SCRATCH / "image/usr/bin", dirs_exist_ok=True)
     set_names()

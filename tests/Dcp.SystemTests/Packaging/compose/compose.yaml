@@ -1,5 +1,5 @@
 # Services in the shapes that are common for PgBouncer's images, with only the image changed. For the test, x-user is
-# the client's user, and x-mode the mode of the mounted files.
+# the client's user, x-mode the mode of the mounted files, and x-hook a preStop hook, in which $PID stands for 1.
 services:
   url-alone:
     image: dcp
@@ -19,6 +19,7 @@ services:
     healthcheck:
       test: ["CMD-SHELL", "pg_isready -h 127.0.0.1 -p 5432 -U $DB_USER -d app || exit 1"]
     x-user: anna
+    x-hook: [/bin/sh, -c, "killall -0 pgbouncer && kill -INT $PID && sleep 0"]
 
   edoburu-port:
     image: dcp
@@ -40,6 +41,17 @@ services:
       - ./userlist.txt:/etc/pgbouncer/userlist.txt:ro
     healthcheck:
       test: ["CMD", "pg_isready", "--host=localhost", "-p6432"]
+    x-hook: [sh, -c, "sleep 0 && test $(pidof pgbouncer) = $PID && /bin/kill -INT $PID"]
+
+  edoburu-user:
+    image: dcp
+    user: "70:0"
+    volumes:
+      - ./edoburu.ini:/etc/pgbouncer/pgbouncer.ini:ro
+      - ./userlist.txt:/etc/pgbouncer/userlist.txt:ro
+    healthcheck:
+      test: PGPASSWORD=secret psql -U app -p 6432 -h 127.0.0.1 -tA -c "select 1;" -d app >/dev/null
+    x-mode: 0640
 
   bitnami:
     image: dcp
@@ -55,6 +67,7 @@ services:
       - ./password.txt:/run/secrets/password:ro
     healthcheck:
       test: ["CMD-SHELL", "pg_isready -h localhost -p 6432 -U app"]
+    x-hook: [/bin/bash, -ec, "echo >/dev/tcp/127.0.0.1/6432; nc -w 1 127.0.0.1 6432 </dev/null; pkill -0 -x pgbouncer; kill -INT $PID"]
 
   bitnami-mounted:
     image: dcp
