@@ -34,7 +34,15 @@ public sealed class CutAtEveryByteTests
         );
 
     [Theory]
+    [Trait("Category", "Slow")]
     [MemberData(nameof(Cases))]
+    public Task No_write_is_applied_twice_with_any_protocol(Protocol protocol, int retries, int? seed) =>
+        No_write_is_applied_twice(protocol, retries, seed);
+
+    [Theory]
+    [InlineData(Protocol.Unnamed, 0, 1)]
+    [InlineData(Protocol.Batched, 3, 2)]
+    [InlineData(Protocol.Pipelined, 3, null)]
     public async Task No_write_is_applied_twice(Protocol protocol, int retries, int? seed)
     {
         var (nextPlan, connectionCount) = (FaultPlan.None, 0);
